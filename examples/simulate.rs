@@ -14,7 +14,7 @@ fn verdicts(scenario: &Scenario, seed: u64) -> Vec<String> {
 }
 
 fn main() {
-    // `Scenario::load` reads a file of your own.
+    // `Scenario::parse` reads the text of a file of your own.
     let scenario = Scenario::named("daemon-crash").expect("it is in the catalogue");
     println!("{}\n{}", scenario.title(), verdicts(&scenario, 0).join("\n"));
 }

@@ -5,14 +5,15 @@
 mod words;
 
 use crate::arguments::Detail;
-use crate::campaigns::{CampaignOptions, Seeds, Subject};
 use crate::described::{self, DescribedRun, violating_case};
+use crate::harness::campaigns::{CampaignOptions, Seeds, Subject};
+use crate::harness::origin::is_own;
 use crate::interrupt::may_go_on;
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::run_files::{RunFiles, again, write_run_files};
 use crate::screen::Screen;
-use crate::selection::{is_own, word};
+use crate::selection::word;
 use model::excuse::Excused;
 use model::history::Property;
 use reports::excuses::{self, ExcusedIn};
@@ -124,7 +125,9 @@ impl Answers<'_> {
             run.scenario.external.is_some() || run.mutant.is_some() || !self.invocation.behaviours.is_empty();
         // Plain seeds say little about a failure that a route has led to.
         let is_plain = !self.options.guided && self.options.route.is_plain();
-        if run.verdict != Claim::Violated(Property::Up) || has_other_changes || !is_plain {
+        // No user can choose the moment of an outage.
+        let is_moved = self.invocation.parsed_settings().value(scenarios::moments::DELAY_KEY).is_some();
+        if run.verdict != Claim::Violated(Property::Up) || is_moved || has_other_changes || !is_plain {
             return false;
         }
         (0..RUNS_WITHOUT_SETTINGS).all(|offset| {

@@ -1,7 +1,8 @@
 //! Handles Ctrl-C and SIGTERM. The first such *interrupt* ends a long task with the results so far: no new work begins,
 //! and current work *must end* after a short grace period. A second interrupt ends the program.
 
-use crate::stopwatch::Stopwatch;
+use crate::harness::stopwatch::Stopwatch;
+use crate::harness::supervisor::Supervisor;
 use std::io::{self, BufWriter, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Once, OnceLock};
@@ -46,6 +47,19 @@ pub(crate) fn must_end() -> bool {
 /// Whether the current run may continue: the opposite of [`must_end`], for use as a callback.
 pub(crate) fn may_go_on() -> bool {
     !must_end()
+}
+
+/// Lets an interrupt end the harness's work, and shows nothing.
+pub(crate) struct Interrupts;
+
+impl Supervisor for Interrupts {
+    fn may_begin(&self) -> bool {
+        may_begin()
+    }
+
+    fn may_go_on(&self) -> bool {
+        may_go_on()
+    }
 }
 
 /// Writes in large pieces, and fails as soon as the program must end.

@@ -5,8 +5,12 @@
 //! A terminal shows one line with a bar, which is overwritten again and again. Otherwise, a plain line is written every
 //! ten seconds.
 
-use crate::stopwatch::Stopwatch;
+use crate::harness::campaigns::{CampaignOptions, Seeds};
+use crate::harness::stopwatch::Stopwatch;
+use crate::harness::supervisor::{Supervisor, Update};
+use crate::interrupt;
 use lease_core::printable::shown;
+use reports::table::short;
 use std::io::{IsTerminal as _, Write as _};
 use std::sync::Mutex;
 use std::time::Duration;
@@ -102,9 +106,24 @@ impl Progress {
         progress
     }
 
+    /// Starts the display for so many `campaigns`.
+    pub(crate) fn of_campaigns(campaigns: usize, options: &CampaignOptions, is_quiet: bool) -> Progress {
+        let range = options.seeds.range();
+        // With a budget, the number of seeds is not known in advance.
+        let total = match (&options.seeds, options.budget) {
+            (Seeds::Timed(_), _) | (_, Some(_)) => None,
+            (Seeds::One(_), _) => Some(campaigns as u64),
+            _ => Some((range.end - range.start).saturating_mul(campaigns as u64)),
+        };
+        match (total, campaigns) {
+            (Some(total), 1) => Progress::of_similar("seeds", total, is_quiet),
+            _ => Progress::new("seeds", total, is_quiet),
+        }
+    }
+
     /// Counts `done` more items as finished, and adds their cost if one is set.
     pub(crate) fn add(&self, done: u64) {
-        self.update(|state| {
+        self.change(|state| {
             state.done += done;
             state.cost.iter_mut().for_each(|cost| cost.done += done * cost.of_item);
         });
@@ -112,18 +131,18 @@ impl Progress {
 
     /// Names the step that is running, for the end of the line.
     pub(crate) fn set_step(&self, what: String) {
-        self.update(|state| state.what = what);
+        self.change(|state| state.what = what);
     }
 
     /// Bases the bar and the remaining time on estimated costs instead of the number of items. The costs are in any one
     /// unit: that of the work that is done, of all work, and of each item that is added from now on.
     pub(crate) fn set_cost(&self, done: u64, total: u64, of_item: u64) {
-        self.update(|state| state.cost = Some(Cost { done, total, of_item }));
+        self.change(|state| state.cost = Some(Cost { done, total, of_item }));
     }
 
     /// Sets the amount of work done, and the current step.
     pub(crate) fn set_done(&self, done: u64, what: String) {
-        self.update(|state| (state.done, state.what) = (done, what));
+        self.change(|state| (state.done, state.what) = (done, what));
     }
 
     /// Counts a failure. Prints the description of the first failure at once, in lines that are not overwritten.
@@ -144,7 +163,7 @@ impl Progress {
     }
 
     /// Applies a change to the state, and writes the line again if enough time has passed since it was last written.
-    fn update(&self, change: impl FnOnce(&mut State)) {
+    fn change(&self, change: impl FnOnce(&mut State)) {
         let mut state = self.lock();
         change(&mut state);
         let now = self.watch.elapsed();
@@ -160,6 +179,29 @@ impl Progress {
         } else {
             writeln!(std::io::stderr(), "{line}")
         };
+    }
+}
+
+impl Supervisor for Progress {
+    fn may_begin(&self) -> bool {
+        interrupt::may_begin()
+    }
+
+    fn may_go_on(&self) -> bool {
+        interrupt::may_go_on()
+    }
+
+    fn update(&self, update: Update<'_>) {
+        match update {
+            Update::Step(what) => self.set_step(what),
+            Update::Cost { done, total, of_seed } => self.set_cost(done, total, of_seed),
+            Update::Run(..) | Update::FurtherRun => self.add(1),
+            Update::States(title, counts) => {
+                let (unique, generated) = (counts.unique, short(counts.generated as f64));
+                self.set_step(format!("{unique} states  {title}, {generated} generated, {} MiB", counts.bytes >> 20));
+            }
+            Update::Failure(_) => self.add_failure(""),
+        }
     }
 }
 

@@ -2,9 +2,9 @@
 //! the programs; this module has the options that several commands share. A scenario's `external` holds the programs
 //! that it runs.
 
+use crate::harness::origin::is_generated;
 use crate::misuse::Misuse;
 use crate::scope;
-use crate::selection::is_generated;
 use clap::Args;
 use lease_core::printable::{quoted, shown};
 use model::external::External;

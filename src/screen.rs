@@ -14,8 +14,6 @@ use text::wrap::{self, WIDTH};
 enum Stream {
     Output,
     Error,
-    /// A writer of the caller.
-    Other,
 }
 
 /// Standard output. Characters that a terminal would interpret or hide are written as escapes, because names come from
@@ -44,14 +42,9 @@ pub(crate) struct Screen {
 impl Screen {
     /// Creates the screen for standard output.
     pub(crate) fn new() -> Screen {
-        Screen { stream: Stream::Output, ..Screen::on(io::stdout().lock()) }
-    }
-
-    /// Creates a screen that writes to `out` instead of standard output, without a limit for the width.
-    pub(crate) fn on(out: impl Write + 'static) -> Screen {
         Screen {
-            out: BufWriter::new(Box::new(out)),
-            stream: Stream::Other,
+            out: BufWriter::new(Box::new(io::stdout().lock())),
+            stream: Stream::Output,
             gone: false,
             incomplete: false,
             colour: When::Auto,
@@ -77,7 +70,6 @@ impl Screen {
         let size = match self.stream {
             Stream::Output => terminal_size::terminal_size_of(io::stdout()),
             Stream::Error => terminal_size::terminal_size_of(io::stderr()),
-            Stream::Other => None,
         };
         size.map(|(width, _)| usize::from(width.0).max(WIDTH))
     }
@@ -87,7 +79,6 @@ impl Screen {
         self.colour.applies(match self.stream {
             Stream::Output => io::stdout().is_terminal(),
             Stream::Error => io::stderr().is_terminal(),
-            Stream::Other => false,
         })
     }
 

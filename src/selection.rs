@@ -4,17 +4,15 @@
 //! The *catalogue* is the set of built-in scenarios. A *story* is a scenario to simulate, as opposed to one whose
 //! states are searched. The canary is built in, too, but outside the catalogue.
 
-use crate::canary;
 use crate::commands::scenario::is_template;
+use crate::harness::canary;
+use crate::harness::origin::{has_file_of_catalogue, is_own};
 use crate::misuse::{Misuse, plain};
-use crate::reads;
+use crate::{folders, reads};
 use inputs::Source;
 use lease_core::printable::quoted;
 use reports::scope::Skipped;
-use scenarios::{
-    Scenario, catalogue, generated_like, generated_named, generated_template, generated_template_5, nearest,
-    seed_of_generated, sequences, worlds,
-};
+use scenarios::{Scenario, catalogue, generated_named, nearest, sequences, worlds};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -38,7 +36,7 @@ impl Kind {
     }
 
     /// Returns a scenario that the user has named, or an error if the verb does not accept it.
-    fn require(self, scenario: Scenario) -> Result<Scenario, Misuse> {
+    pub(crate) fn require(self, scenario: Scenario) -> Result<Scenario, Misuse> {
         const STORY: &str = "a scenario to simulate";
         const WORLD: &str = "a small cluster in which to try every order of events (a file with a [check] part)";
         if self.accepts(&scenario) {
@@ -57,10 +55,37 @@ impl Kind {
     }
 }
 
+/// Returns the scenarios that [`read`] finds. Prints the remarks about them, and names the other files of their folders.
+pub(crate) fn scenarios(words: &[String], kind: Kind) -> Result<Vec<Scenario>, Misuse> {
+    let scenarios = read(words, kind)?;
+    print_warnings(remarks(&scenarios).chain(left_out(words, &scenarios)));
+    Ok(scenarios)
+}
+
+/// Returns a line for each possible mistake in the files of these scenarios.
+pub(crate) fn remarks(scenarios: &[Scenario]) -> impl Iterator<Item = String> {
+    let of_files = scenarios.iter().filter(|scenario| !scenario.remarks.is_empty() && is_own(scenario));
+    of_files.flat_map(|scenario| &scenario.remarks).map(|remark| Misuse::new(remark).to_string())
+}
+
+/// Returns the warning about what the folders among `words` have apart from these scenarios.
+pub(crate) fn left_out(words: &[String], scenarios: &[Scenario]) -> Option<String> {
+    let paths = words.iter().filter(|word| Path::new(word).is_dir() && Scenario::named(word).is_none());
+    let used = scenarios.iter().map(|scenario| PathBuf::from(&scenario.file)).collect::<Vec<_>>();
+    folders::warning(&folders::unused(paths.map(PathBuf::from), &used))
+}
+
+pub(crate) fn print_warnings(lines: impl Iterator<Item = String>) {
+    for line in lines {
+        // Standard error may be closed.
+        let _ = writeln!(std::io::stderr(), "leaselab: {line}");
+    }
+}
+
 /// Returns the scenarios for these words, in the same order. A folder stands for all scenarios in it that the verb
 /// accepts. Without any words, returns those of the catalogue: the ones to simulate, or for [`Kind::Worlds`] all
 /// searches that are not marked as long.
-pub(crate) fn scenarios(words: &[String], kind: Kind) -> Result<Vec<Scenario>, Misuse> {
+pub(crate) fn read(words: &[String], kind: Kind) -> Result<Vec<Scenario>, Misuse> {
     if words.is_empty() {
         let short = |world: &Scenario| world.check.as_ref().is_some_and(|check| !check.long);
         return Ok(match kind {
@@ -116,16 +141,18 @@ pub(crate) fn runnable(
     kind: Kind,
     skip: impl Fn(&Scenario) -> Option<Skipped>,
 ) -> Result<(Vec<Scenario>, Vec<Skipped>), Misuse> {
-    let mut all = Vec::new();
+    let (mut all, mut skips) = (Vec::new(), Vec::new());
     for words in words.chunks(1).chain(words.is_empty().then_some(words)) {
         let is_group = words.iter().all(|word| Path::new(word).is_dir() && Scenario::named(word).is_none());
-        all.extend(
-            scenarios(words, kind)?.into_iter().map(|scenario| (is_group.then(|| skip(&scenario)).flatten(), scenario)),
-        );
+        for scenario in read(words, kind)? {
+            skips.push(if is_group { skip(&scenario) } else { None });
+            all.push(scenario);
+        }
     }
-    let has_runnable = all.iter().any(|(skipped, _)| skipped.is_none());
+    print_warnings(remarks(&all).chain(left_out(words, &all)));
+    let has_runnable = skips.iter().any(Option::is_none);
     let (mut runnable, mut left_out) = (Vec::new(), Vec::new());
-    for (skipped, scenario) in all {
+    for (skipped, scenario) in skips.into_iter().zip(all) {
         match skipped.filter(|_| has_runnable) {
             Some(skipped) => left_out.push(skipped),
             None => runnable.push(scenario),
@@ -166,7 +193,7 @@ pub(crate) fn files_in(path: &Path, is_wanted: fn(&Path) -> bool) -> Result<Vec<
     Ok(files)
 }
 
-/// Reads a scenario file; `-` is standard input. Prints remarks about possible mistakes in it on standard error.
+/// Reads a scenario file; `-` is standard input.
 fn load_file(path: &Path) -> Result<Scenario, Misuse> {
     let source = Source::file(path, None);
     // Only many tables, such as `[[event]]`, make a scenario large.
@@ -178,53 +205,12 @@ fn load_file(path: &Path) -> Result<Scenario, Misuse> {
     if !scenario.is_in_catalogue() && has_file_of_catalogue(&scenario) {
         scenario.file.insert_str(0, "./");
     }
-    for remark in &scenario.remarks {
-        // Standard error may be closed.
-        let _ = writeln!(std::io::stderr(), "leaselab: {}", Misuse::new(remark));
-    }
     Ok(scenario)
 }
 
 /// Returns the generated scenario or the sequence with this name.
 pub(crate) fn made_from_name(name: &str) -> Option<Scenario> {
     generated_named(name).or_else(|| sequences::named(name))
-}
-
-/// Whether a scenario is the user's own: it is not in the catalogue, not generated, no sequence, and not the canary.
-pub(crate) fn is_own(scenario: &Scenario) -> bool {
-    let is_canary = scenario.name == canary::NAME && scenario.text == canary::scenario().text;
-    !(scenario.is_in_catalogue()
-        || is_canary
-        || is_generated(scenario)
-        || is_sequence(scenario)
-        || has_file_of_catalogue(scenario))
-}
-
-/// Whether a scenario was taken from the catalogue. Options change the text of a scenario, but not its file.
-fn has_file_of_catalogue(scenario: &Scenario) -> bool {
-    Scenario::named(&scenario.name).is_some_and(|known| known.file == scenario.file)
-}
-
-/// Whether options have changed a scenario of the catalogue or a generated one.
-pub(crate) fn is_changed(scenario: &Scenario) -> bool {
-    match seed_of_generated(&scenario.name).filter(|_| is_generated(scenario)) {
-        Some(seed) => generated_like(scenario, seed).text != scenario.text,
-        None if is_sequence(scenario) => {
-            sequences::named(&scenario.name).is_some_and(|sequence| sequence.text != scenario.text)
-        }
-        None => !scenario.is_in_catalogue() && has_file_of_catalogue(scenario),
-    }
-}
-
-/// Whether a scenario is a generated one, or their template.
-pub(crate) fn is_generated(scenario: &Scenario) -> bool {
-    let has_such_a_name = seed_of_generated(&scenario.name).is_some()
-        || [generated_template(), generated_template_5()].iter().any(|template| template.name == scenario.name);
-    has_such_a_name && scenario.file == scenario.name && !Path::new(&scenario.file).is_file()
-}
-
-fn is_sequence(scenario: &Scenario) -> bool {
-    scenario.file == scenario.name && sequences::is_name(&scenario.name) && !Path::new(&scenario.file).is_file()
 }
 
 /// Returns the options of `simulate` that draw the series to which a generated scenario belongs.

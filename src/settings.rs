@@ -13,6 +13,12 @@ pub(crate) struct SettingOptions {
 }
 
 impl SettingOptions {
+    /// Reads the values of the option.
+    pub(crate) fn parse(values: &[String]) -> Result<SettingOptions, Misuse> {
+        let parse = |text: &String| text.parse().map_err(|why| Misuse::new(format_args!("--set: {why}, found {text}")));
+        Ok(SettingOptions { set: values.iter().map(parse).collect::<Result<_, _>>()? })
+    }
+
     /// Returns the scenarios with these settings. Worlds count time in ticks, so they stay as they are.
     pub(crate) fn apply(&self, scenarios: Vec<Scenario>) -> Result<Vec<Scenario>, Misuse> {
         if self.set.is_empty() {

@@ -361,6 +361,7 @@ pub trait Sink {
             Remark::Healing(at) => self.healing(at),
             Remark::StoppedOnPurpose(at, vm) => self.stopped_on_purpose(at, vm),
             Remark::Excused(excused) => self.excused(excused),
+            Remark::ToldToStart(..) | Remark::StartCancelled(..) => {}
         }
     }
 
@@ -383,6 +384,11 @@ pub enum Remark<'a> {
     StoppedOnPurpose(Instant, Process),
     /// What the checks have not judged, at the end of a run or a replay.
     Excused(&'a Excused),
+    /// A person orders the start of a VM or a volume that no host has. The order need not lead to any event. The
+    /// number is that of the VM, or of the volume's lock. No cluster has both.
+    ToldToStart(Instant, u16),
+    /// A person takes that order back before a host has obeyed it.
+    StartCancelled(Instant, u16),
 }
 
 /// Lets code that seldom runs take a `dyn` sink, so that it is not compiled once more for each type of sink.

@@ -1,20 +1,22 @@
-//! Measures the *harm* of a run, which it can do without breaking a rule: resets, kills, failed joins, downtime, and
-//! two writers of a shared volume.
+//! Measures the *harm* of a run, which it can do without breaking a rule: resets, kills, failed joins, downtime,
+//! failed writes, and two writers of a shared volume.
 //!
 //! Harm counts up to the scenario's end. The test of the recovery that may follow has faults that the simulator adds.
 
 mod sharing;
 
 use crate::event::Event;
-use crate::history::SharedWrite;
+use crate::history::{History, SharedWrite};
 use crate::holders::{Change, End, Holders, Protected, Step};
 use crate::instant::Instant;
+use crate::lvm::WriteStage;
 use crate::setup::{Host, Process, ResourceIx, Setup};
 use lease_core::api::EngineEvent;
 use sharing::{Migration, Sharing};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A shorter pause of a working VM is no downtime, because each live migration has one. In microseconds.
+/// A shorter pause of a working VM is no downtime, because each live migration has one. Nor is a shorter wait
+/// after an order to start, because each start has one. In microseconds.
 const SHORT_PAUSE: u64 = 2_000_000;
 
 /// The harm of one run, to all that [`Protected::is_measured`].
@@ -34,6 +36,8 @@ pub struct RunHarm {
     /// For each volume to which two hosts wrote in shared mode outside a migration, the first write that shows it.
     #[doc(hidden)]
     pub shared_writes: Vec<SharedWrite>,
+    /// In the order of their first errors.
+    pub failed_writes: Vec<FailedWrites>,
 }
 
 impl RunHarm {
@@ -46,6 +50,22 @@ impl RunHarm {
         }
         totals
     }
+}
+
+/// The writes of one VM, or to one volume, that got an I/O error on one host.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct FailedWrites {
+    /// When the first one failed.
+    pub at: Instant,
+    pub it: Protected,
+    pub host: Host,
+    pub count: u64,
+}
+
+/// Returns the VMs and volumes that are down and have a limit on their return, each with the end of that limit.
+pub fn awaited_returns(history: &History, setup: &Setup) -> Vec<(Protected, Instant)> {
+    history.awaited_returns(setup)
 }
 
 /// The forced end of a VM, of a program that uses a lease, or of the lock of an active volume.
@@ -67,18 +87,21 @@ pub enum Killer {
     Agent,
 }
 
-/// A time in which no holder of a thing could work, although none had given it up on purpose.
+/// A time in which no holder of a thing could work, although none had given it up on purpose, or a person had
+/// ordered its start.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Downtime {
     pub it: Protected,
-    /// The host on which it stopped working.
+    /// The host on which it stopped working, or was to start.
     pub host: Host,
     pub from: Instant,
     pub to: Instant,
     /// `false`: it still lasted at `to`.
     pub is_over: bool,
     is_pause: bool,
+    /// Whether it began with an order to start.
+    pub is_start: bool,
 }
 
 impl Downtime {
@@ -88,7 +111,8 @@ impl Downtime {
 
     /// Returns the downtime up to a moment. `None`: that is too short to count.
     fn until(self, to: Instant) -> Option<Downtime> {
-        Some(Downtime { to, ..self }).filter(|down| down.micros() >= if down.is_pause { SHORT_PAUSE } else { 1 })
+        let shortest = if self.is_pause || self.is_start { SHORT_PAUSE } else { 1 };
+        Some(Downtime { to, ..self }).filter(|down| down.micros() >= shortest)
     }
 }
 
@@ -160,10 +184,25 @@ impl HarmMeter {
         self.harm.downtimes.extend(std::mem::take(&mut self.down).into_values().filter_map(|down| down.until(at)));
     }
 
-    /// Notes that a person stops a VM, or has just stopped it. It is not down until it has run again.
+    /// Notes that a person stops a VM, or has just stopped it. It is not down until it is told to start, or has run.
     pub fn stopped_on_purpose(&mut self, at: Instant, vm: Process) {
         self.stopped.insert(Protected::Machine(vm));
         self.end_downtime(at, Protected::Machine(vm));
+    }
+
+    /// Notes that a person orders the start of a VM or a volume that no host has. It is down from now on.
+    pub fn told_to_start(&mut self, at: Instant, it: Protected, host: Host) {
+        if !self.is_closed {
+            let down = Downtime { it, host, from: at, to: at, is_over: false, is_pause: false, is_start: true };
+            self.down.entry(it).or_insert(down);
+        }
+    }
+
+    /// Notes that a person takes an order to start back. That ends no downtime which a fault has begun.
+    pub fn start_cancelled(&mut self, at: Instant, it: Protected) {
+        if self.down.get(&it).is_some_and(|down| down.is_start) {
+            self.end_downtime(at, it);
+        }
     }
 
     /// Follows an event, and returns what [`Holders::follow`] does.
@@ -172,7 +211,7 @@ impl HarmMeter {
         let changes = self.holders.follow(at, event, setup);
         if !matches!(event, Event::Chosen(_)) && !self.is_closed {
             changes.iter().filter(|change| change.it.is_measured(setup)).for_each(|change| self.on_change(at, change));
-            self.on_event(at, event);
+            self.on_event(at, event, setup);
             if !setup.lvm.is_empty() {
                 self.follow_sharing(at, event, setup);
             }
@@ -204,7 +243,15 @@ impl HarmMeter {
             self.end_downtime(at, it);
         } else if !is_given_up && !self.stopped.contains(&it) {
             let is_pause = end == Some(End::Pause);
-            self.down.entry(it).or_insert(Downtime { it, host, from: at, to: at, is_over: false, is_pause });
+            self.down.entry(it).or_insert(Downtime {
+                it,
+                host,
+                from: at,
+                to: at,
+                is_over: false,
+                is_pause,
+                is_start: false,
+            });
         }
     }
 
@@ -216,7 +263,7 @@ impl HarmMeter {
     }
 
     /// Follows hosts, and the processes of VMs, which can be killed while they are paused and so hold nothing.
-    fn on_event(&mut self, at: Instant, event: &Event) {
+    fn on_event(&mut self, at: Instant, event: &Event, setup: &Setup) {
         match *event {
             Event::Engine { event: EngineEvent::Killing { failed: true, .. }, .. } => self.harm.has_lost_leases = true,
             Event::Engine { host, event: EngineEvent::JoinFailed { .. } } if !self.joined.contains(&host) => {
@@ -228,7 +275,13 @@ impl HarmMeter {
             }
             Event::Spawned { host, process } => _ = self.killed.remove(&(host, process)),
             Event::CpusRun { host, process, .. } => _ = self.guests.insert((host, process), Guest::Sound),
+            Event::VolumeWrite { host, lock, stage: WriteStage::Failed, .. }
+                if Protected::Volume(lock).is_measured(setup) =>
+            {
+                self.count_failed_write(at, Protected::Volume(lock), host);
+            }
             Event::GuestTold { host, process, failed: true, .. } => {
+                self.count_failed_write(at, Protected::Machine(process), host);
                 if let Some(guest @ Guest::Sound) = self.guests.get_mut(&(host, process)) {
                     *guest = Guest::HasError;
                 }
@@ -251,6 +304,13 @@ impl HarmMeter {
                 }
             }
             _ => {}
+        }
+    }
+
+    fn count_failed_write(&mut self, at: Instant, it: Protected, host: Host) {
+        match self.harm.failed_writes.iter_mut().find(|known| (known.it, known.host) == (it, host)) {
+            Some(known) => known.count += 1,
+            None => self.harm.failed_writes.push(FailedWrites { at, it, host, count: 1 }),
         }
     }
 

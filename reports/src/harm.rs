@@ -33,6 +33,8 @@ struct HarmTo {
     killed_by_sanlock: u64,
     killed_by_reset: u64,
     killed_while_paused: u64,
+    #[serde(default, skip_serializing_if = "is_zero")]
+    failed_writes: u64,
     /// One time for each run and thing that was down in it.
     #[serde(serialize_with = "waits_map", deserialize_with = "waits_of")]
     downtime: Waits,
@@ -94,6 +96,9 @@ impl HarmIn {
                 Killer::Agent => kind.killed_while_paused += 1,
             }
         }
+        for writes in &run.failed_writes {
+            self.kind_mut(writes.it).failed_writes += writes.count;
+        }
         for (thing, (micros, is_over)) in run.total_downtimes() {
             self.kind_mut(thing).downtime.add(if is_over { Wait::Over(micros) } else { Wait::Longer(micros) });
         }
@@ -112,6 +117,7 @@ impl HarmIn {
             sum.killed_by_sanlock += more.killed_by_sanlock;
             sum.killed_by_reset += more.killed_by_reset;
             sum.killed_while_paused += more.killed_while_paused;
+            sum.failed_writes += more.failed_writes;
             sum.downtime.merge(&more.downtime);
         }
         self
@@ -121,6 +127,8 @@ impl HarmIn {
     pub(crate) fn losses(&self) -> Vec<String> {
         let HarmIn { vms, volumes, leases, .. } = self;
         let by_sanlock = vms.killed_by_sanlock + volumes.killed_by_sanlock + leases.killed_by_sanlock;
+        // A failed write only pauses a VM, which is not worth a sentence beside a kill.
+        let has_killed_vms = vms.killed_by_sanlock + vms.killed_by_reset + vms.killed_while_paused > 0;
         let rows = [
             ("Two hosts wrote to a shared volume in ", self.runs_with_shared_writers, "run", ""),
             ("The watchdog reset ", self.resets, "host", ""),
@@ -133,6 +141,8 @@ impl HarmIn {
             ("vdsm killed ", vms.killed_while_paused, "paused VM", ""),
             ("", self.hosts_never_joined, "host", " never joined the cluster"),
             ("A host lost its leases in ", if by_sanlock > 0 { 0 } else { self.runs_with_lost_leases }, "run", ""),
+            ("", volumes.failed_writes, "write", " to volumes failed"),
+            ("", if has_killed_vms { 0 } else { vms.failed_writes }, "write", " of VMs failed"),
         ];
         let rows = rows.into_iter().filter(|(_, count, ..)| *count > 0);
         rows.map(|(before, count, noun, after)| format!("{before}{}{after}", counted(count, noun))).collect()
@@ -160,6 +170,8 @@ impl HarmIn {
             )
         } else if self.vms.killed_while_paused > 0 {
             Some("vdsm, oVirt's agent on each host, kills a VM that an I/O error has paused if it may not resume it.")
+        } else if kinds.iter().any(|kind| kind.failed_writes > 0) {
+            Some("A write fails if the storage refuses it, or is away for longer than its host queues I/O.")
         } else if kinds.iter().any(|kind| kind.downtime.count() > 0) {
             Some("Downtime includes the time spent waiting for the storage, or for another host to take over.")
         } else {

@@ -9,36 +9,7 @@
 //! write no file and print nothing. Only accounts and generated documents run a scenario again, to learn how long a
 //! violation lasts or a machine is down.
 //!
-//! # Example
-//!
-//! Ten seeds show no violation, which is what the scenario expects:
-//!
-//! ```
-//! use reports::results::{CampaignEvidence, Counts, Extent};
-//! use scenarios::{Campaign, Case, ProfileName, Scenario, run_campaign};
-//!
-//! let (scenario, profile) = (&Scenario::named("power-loss").expect("it is in the catalogue"), ProfileName::Hardened);
-//! let campaign = Campaign { scenario, profile, seeds: 0..10, jobs: 1, stop_at_violation: true, prepare: None };
-//! let summary = run_campaign(&campaign, &|| true, &mut |_| {});
-//! assert!(summary.violations.is_empty());
-//!
-//! let evidence = CampaignEvidence {
-//!     scenario: &scenario.name,
-//!     profile: profile.id(),
-//!     expected: scenario.expected(profile),
-//!     breaches: Vec::new(),
-//!     stale: Vec::new(),
-//!     extent: Extent::Complete,
-//!     stopped: None,
-//!     first_seed: 0,
-//!     digest: summary.digest,
-//!     unrepeatable: None,
-//!     limits: Case::new(scenario, profile, 0).limits,
-//!     seconds: 0.0,
-//!     counts: Counts::of(scenario, &summary),
-//! };
-//! assert_eq!(reports::table::verdict_line(&[evidence.judge()]), "1 of 1 verdicts as expected");
-//! ```
+//! To test a scenario from Rust, use `leaselab::Gate` or `leaselab::ModelCheck`. Their results are of this crate.
 
 #[doc(hidden)]
 pub mod account;
@@ -96,6 +67,8 @@ pub mod story;
 pub mod table;
 #[doc(hidden)]
 pub mod tested;
+#[doc(hidden)]
+pub mod verdict;
 #[doc(hidden)]
 pub mod weak_points;
 #[doc(hidden)]

@@ -6,6 +6,7 @@ use crate::parts::{Header, Shard};
 use crate::results::{CampaignEvidence, CheckResult, Counts, Extent, Guided, ViolatedProperty};
 use crate::scope::{FinishedSeeds, Scope};
 use crate::tested::TestedIn;
+use crate::verdict::CampaignFacts;
 use model::history::Property;
 use scenarios::{Case, ProfileName, Scenario, Summary, Tested};
 use serde::Deserialize;
@@ -92,15 +93,17 @@ impl Merged {
                 parts.iter().all(|part| part.finished_seeds(index) == part.assigned_seeds())
             };
             let extent = if is_complete { Extent::Complete } else { Extent::Cut("the budget was spent") };
-            let mut judged = merge_scenario((&scenario, profile), extent, &parts, index);
             let mut tested = Tested::default();
-            for part in parts.iter().filter_map(|part| TestedIn::find(&part.scope.tested, &judged)) {
+            for part in
+                parts.iter().filter_map(|part| TestedIn::named(&part.scope.tested, &scenario.name, profile.id()))
+            {
                 tested.merge(&part.tested);
             }
-            if scope.options.as_ref().is_none_or(|options| options.wanted().is_none_or(|wanted| wanted == Property::Up))
-            {
-                judged = judged.doubted(&scenario, &tested);
-            }
+            let judges_harm = scope
+                .options
+                .as_ref()
+                .is_none_or(|options| options.wanted().is_none_or(|wanted| wanted == Property::Up));
+            let judged = merge_scenario((&scenario, profile), extent, judges_harm.then_some(&tested), &parts, index);
             scope.tested.extend(TestedIn::new(&judged, &scenario, &tested));
             results.push(judged);
             subjects.push((scenario, profile));
@@ -234,6 +237,7 @@ impl PartFile<'_> {
 fn merge_scenario(
     (scenario, profile): (&Scenario, ProfileName),
     extent: Extent,
+    tested: Option<&Tested>,
     files: &[PartFile<'_>],
     index: usize,
 ) -> CheckResult {
@@ -258,7 +262,7 @@ fn merge_scenario(
         }
     }
     // Parts run no witnesses, and do not store their duration.
-    CampaignEvidence {
+    let campaign = CampaignEvidence {
         scenario: &scenario.name,
         profile: profile.id(),
         expected: scenario.expected(profile),
@@ -272,9 +276,10 @@ fn merge_scenario(
         limits: Case::new(scenario, profile, first_seed).limits,
         seconds: 0.0,
         counts,
-    }
-    .judge_with(parts.filter_map(|part| part.guided.clone()).reduce(|mut sum, later| {
+    };
+    let guided = parts.filter_map(|part| part.guided.clone()).reduce(|mut sum, later| {
         sum.add(&later);
         sum
-    }))
+    });
+    CampaignFacts { guided, ..CampaignFacts::new(campaign, scenario, tested) }.judge()
 }

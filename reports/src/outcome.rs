@@ -72,6 +72,7 @@ pub fn headline_about(judged: &CheckResult, only: Option<Property>) -> String {
             broken_rule(judged).map_or(headline_of_assertion(judged), |broken| broken.can).to_owned()
         }
         CampaignVerdict::NotExercised => match &judged.not_exercised[..] {
+            [] if judged.searched.is_some() => "Not tested: the search ignores a part of the file".to_owned(),
             [] => "Not tested: the runs do not show that the limits on harm hold".to_owned(),
             [one] => format!("Not tested: {one} never happened"),
             several => format!("Not tested: {} faults or events never happened", several.len()),
@@ -130,7 +131,7 @@ pub fn never_happened_in_each<'a>(judged: impl IntoIterator<Item = &'a CheckResu
 }
 
 /// Returns the headline of a red gate. `wrong` of `all` checks went wrong. If none did, the gate is red because an
-/// answer differs from its recording: an answer of the daemon, of the manager, or about a storage domain.
+/// answer differs from its recording: an answer of the daemon or of the manager.
 pub fn headline_of_red_gate(wrong: usize, all: usize) -> String {
     match wrong {
         0 => "An answer or a run differs from the recorded one".to_owned(),

@@ -46,6 +46,9 @@ pub struct Proof {
     /// The hosts and faults of the world, and the limits that keep it finite.
     pub bounds: Vec<String>,
     pub left_out: Vec<&'static str>,
+    /// A sentence for each key of the file that the search does not use.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub without_effect: Vec<String>,
     /// The releases of sanlock for which the proof does not hold, if it is one about `hardened`.
     pub releases: Vec<OtherRelease>,
     /// Whether the search has seen all states, and none has broken a rule.
@@ -69,6 +72,7 @@ impl Proof {
             rules: rules.iter().map(|property| property.id()).collect(),
             bounds: Vec::new(),
             left_out: Vec::new(),
+            without_effect: Vec::new(),
             releases: Vec::new(),
             is_proved: judged.verdict == CampaignVerdict::Holds,
             cluster: String::new(),
@@ -105,10 +109,16 @@ impl OtherRelease {
 /// JSON has one line of text for each release.
 impl Serialize for OtherRelease {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+impl std::fmt::Display for OtherRelease {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let result = match self.broken {
             Some(property) => format!("breaks a rule here ({})", rule(property).short),
             None => format!("is not decided within {} states", grouped(OtherRelease::STATES)),
         };
-        serializer.serialize_str(&format!("sanlock {} {result}: {}", self.version, self.command))
+        write!(f, "sanlock {} {result}: {}", self.version, self.command)
     }
 }

@@ -5,6 +5,7 @@
 
 mod counts;
 mod judging;
+mod released;
 pub(crate) mod serial;
 
 #[doc(hidden)]
@@ -18,7 +19,7 @@ use crate::confidence::Share;
 use crate::searched::Searched;
 use model::Limits;
 use model::history::Property;
-use scenarios::{Expected, Outcome, Route, Scenario, Tested, Verdict, Witness};
+use scenarios::{Expected, Outcome, Route, Verdict, Witness};
 use serde::{Deserialize, Serialize};
 use serial::{hex, limits_map};
 use std::collections::BTreeMap;
@@ -162,9 +163,6 @@ impl Guided {
     }
 }
 
-/// How many reasons the result of an untested scenario names.
-const DOUBTS_MAX: usize = 3;
-
 impl CheckResult {
     /// Whether leaselab itself has failed in a run or a search. No scenario can expect that.
     #[doc(hidden)]
@@ -205,36 +203,6 @@ impl CheckResult {
     pub(crate) fn has_stopped_at_violation(&self) -> bool {
         self.share.is_some_and(|share| share.violating == 1)
             && self.violations.first().is_some_and(|first| first.seed.wrapping_add(1) == self.counts.seeds)
-    }
-
-    /// Makes a result "not exercised" if its runs do not decide the scenario's limits on harm. A wrong result stays.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn doubted(mut self, scenario: &Scenario, tested: &Tested) -> CheckResult {
-        let doubts = tested.doubts(scenario);
-        let is_open = self.standing == Expectation::Expected || self.verdict == CampaignVerdict::NotExercised;
-        let Some((_, seed)) = doubts.first().filter(|_| is_open) else { return self };
-        (self.verdict, self.standing) = (CampaignVerdict::NotExercised, Expectation::Undecided);
-        (self.property, self.seed) = (None, Some(*seed));
-        let mut reasons = doubts.iter().take(DOUBTS_MAX).map(|(reason, _)| reason.clone()).collect::<Vec<_>>();
-        if doubts.len() > DOUBTS_MAX {
-            reasons.push(format!("and {} more", doubts.len() - DOUBTS_MAX));
-        }
-        self.why = format!("the limits on harm were not tested: {}", reasons.join("; "));
-        self
-    }
-
-    /// Adds a violation that a further search has found after the campaign, and describes it if it is now the one that
-    /// matters most. The counts, the share and `standing` remain those of the campaign, unless leaselab itself has
-    /// failed. `expected` is the scenario's expectation.
-    pub fn add_violation(&mut self, found: ViolatedProperty, expected: &Expected) {
-        self.why += &format!("; a further search found with seed {}: {}", found.seed, found.what);
-        if found.is_own_failure() {
-            self.standing = Expectation::Unexpected;
-        }
-        self.violations.push(found);
-        let described = described(&self.violations, expected).expect("there is a violation");
-        (self.property, self.seed) = (Some(described.property.clone()), Some(described.seed));
     }
 }
 

@@ -18,6 +18,12 @@ pub struct Scope {
     /// The selected scenarios that have no result.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub skipped: Vec<Skipped>,
+    /// Of a gate: what its folders have apart from the files that it has tested.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unused_files: Vec<String>,
+    /// Of a gate: the worlds of which it has searched only the first states.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub searched_in_part: Vec<String>,
     /// How a part of a campaign has searched. `None` for other results, and for parts of 0.3.0 and earlier.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub options: Option<PartOptions>,

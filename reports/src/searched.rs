@@ -8,10 +8,11 @@
 #[doc(hidden)]
 pub use crate::released::searched::*;
 
-use crate::results::{CampaignVerdict, CheckResult, Counts, Expectation, expected_result};
+use crate::results::{CheckResult, Counts, expected_result};
+use crate::verdict::{published, reason_of_gaps};
 use model::Limits;
 use model::checker::search::{OwnerCounts, collision_odds};
-use scenarios::Expected;
+use scenarios::{Evidence, Expected, Gaps, Policy, Reach, Ruling, Violations, judge};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use text::number::counted;
@@ -113,62 +114,73 @@ impl Search<'_> {
     /// Judges as [`Search::judge`] does. If the search was stopped, the reason also says that it has seen every order
     /// of up to `steps` steps. `None`: that is not known of any number of steps.
     pub fn judge_up_to(self, steps: Option<u64>) -> CheckResult {
-        let states = self.searched.unique_states;
+        self.judge_with(&Gaps::default(), steps, None).0
+    }
+
+    fn reach(&self) -> Reach {
+        match self.went {
+            SearchExtent::Cut(_) => Reach::Cut,
+            SearchExtent::ToItsBound(_) => Reach::Bound,
+            SearchExtent::ToItsEnd => Reach::AllStates {
+                has_owner: self.searched.owning.hosts.iter().any(|(_, states)| *states > 0),
+                has_stale_count: self
+                    .searched
+                    .expected_states
+                    .is_some_and(|in_file| in_file != self.searched.unique_states),
+            },
+        }
+    }
+
+    /// Says what the search has found, in one sentence.
+    fn reason(&self, ruling: Ruling, steps: Option<u64>) -> String {
+        let (states, expected) = (self.searched.unique_states, self.expected);
         let covered = match steps {
             Some(steps) => format!("they include every order of up to {}", counted(steps, "step")),
             None => "even short orders of steps may be missing".to_owned(),
         };
-        // The number of states in the scenario file, if the search has found another number.
-        let other_in_file = self.searched.expected_states.filter(|in_file| *in_file != states);
-        let (verdict, standing, why) = match (&self.breach, &self.went, self.expected) {
-            (Some((property, what)), _, Expected::Violated(_)) if self.expected.names(property) => {
-                (CampaignVerdict::Violated, Expectation::Expected, format!("found, as expected: {what}"))
+        match (&self.breach, &self.went, ruling) {
+            (Some((_, what)), _, Ruling::ViolatedAsExpected) => format!("found, as expected: {what}"),
+            (Some((_, what)), ..) if matches!(expected, Expected::Violated(_)) => {
+                format!("expected {expected}, found another: {what}")
             }
-            (Some((_, what)), _, Expected::Violated(_)) => {
-                let why = format!("expected {}, found another: {what}", self.expected);
-                (CampaignVerdict::Violated, Expectation::Unexpected, why)
+            (Some((_, what)), ..) => what.clone(),
+            (None, _, Ruling::NotExercised) => format!("a fault of the file happens in none of its {states} states"),
+            (None, _, Ruling::Vacuous) => {
+                format!("complete, but nobody owns anything in any of its {states} states: it says nothing")
             }
-            (Some((_, what)), _, _) => (CampaignVerdict::Violated, Expectation::Unexpected, what.clone()),
-            (None, SearchExtent::ToItsEnd, _) if self.searched.owning.hosts.iter().all(|(_, states)| *states == 0) => {
-                let why = format!("complete, but nobody owns anything in any of its {states} states: it says nothing");
-                (CampaignVerdict::Undecided, Expectation::Unexpected, why)
+            (None, _, Ruling::ExpectationRefuted) => {
+                format!("expected {expected}, found that it holds in all of {states} states")
             }
-            (None, SearchExtent::ToItsEnd, Expected::Violated(_)) => {
-                let why = format!("expected {}, found that it holds in all of {states} states", self.expected);
-                (CampaignVerdict::Holds, Expectation::Unexpected, why)
-            }
-            (None, SearchExtent::ToItsEnd, _) => match other_in_file {
-                Some(other_in_file) => {
-                    let why = format!(
-                        "complete, but expected {other_in_file} unique states, found {states}; if that is intended, \
-                         set unique = {states} in its file"
-                    );
-                    (CampaignVerdict::Holds, Expectation::Unexpected, why)
-                }
-                None => (
-                    CampaignVerdict::Holds,
-                    Expectation::Expected,
-                    format!("complete: no violation in any of {states} states"),
-                ),
-            },
-            (None, SearchExtent::ToItsBound(bound), expected) => {
-                let standing = match expected {
-                    Expected::HoldsWithinBound => Expectation::Expected,
-                    _ => Expectation::Undecided,
-                };
-                (
-                    CampaignVerdict::Undecided,
-                    standing,
-                    format!("no violation in the first {bound} states, where its bound is; {covered}"),
-                )
+            (None, _, Ruling::StaleCount) => format!(
+                "complete, but expected {} unique states, found {states}; if that is intended, set unique = {states} \
+                 in its file",
+                self.searched.expected_states.unwrap_or_default()
+            ),
+            (None, SearchExtent::ToItsEnd, _) => format!("complete: no violation in any of {states} states"),
+            (None, SearchExtent::ToItsBound(bound), _) => {
+                format!("no violation in the first {bound} states, where its bound is; {covered}")
             }
             (None, SearchExtent::Cut(why), _) => {
-                let why = format!("{why} after {states} states, none of them with a violation; {covered}");
-                (CampaignVerdict::Undecided, Expectation::Undecided, why)
+                format!("{why} after {states} states, none of them with a violation; {covered}")
             }
+        }
+    }
+
+    /// Like [`Search::judge_up_to`], with what the search has left untested. `contradiction` says how a second checker differs.
+    pub fn judge_with(self, gaps: &Gaps, steps: Option<u64>, contradiction: Option<&str>) -> (CheckResult, Ruling) {
+        let violations = match &self.breach {
+            None => Violations::None,
+            Some((property, _)) if self.expected.names(property) => Violations::Expected,
+            Some(_) => Violations::Unexpected,
         };
+        let (policy, reach, is_contradictory) = (Policy::AsWritten, self.reach(), contradiction.is_some());
+        let evidence = Evidence { expected: self.expected, policy, violations, reach, gaps, is_contradictory };
+        let ruling = judge(&evidence);
+        let (verdict, standing) = published(ruling, &evidence);
+        let of_gaps = reason_of_gaps(gaps).filter(|_| ruling == Ruling::NotExercised);
+        let why = contradiction.map(str::to_owned).or(of_gaps).unwrap_or_else(|| self.reason(ruling, steps));
         let (expected, expected_properties) = expected_result(self.expected);
-        CheckResult {
+        let result = CheckResult {
             advice: None,
             sanlock: None,
             scenario: self.scenario.to_owned(),
@@ -192,7 +204,8 @@ impl Search<'_> {
             seconds: self.searched.seconds,
             counts: Counts::default(),
             searched: Some(self.searched),
-        }
+        };
+        (result, ruling)
     }
 }
 
@@ -207,6 +220,7 @@ impl Searched {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
+    use crate::results::CampaignVerdict;
     use crate::results::tests::violated;
     use model::history::Property;
 

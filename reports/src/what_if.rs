@@ -15,7 +15,9 @@ pub use pairs::Differences;
 use crate::account::Harm;
 use crate::availability::Availability;
 use crate::confidence::clopper_pearson;
-use scenarios::{Scenario, Tested, Wait};
+use crate::results::CampaignVerdict;
+use crate::verdict::published;
+use scenarios::{Evidence, Gaps, Scenario, Tested, Wait, judge, unused};
 use serde::Serialize;
 
 /// The normal distribution has 95 % of its values within this many standard deviations.
@@ -140,6 +142,9 @@ pub struct Column {
     pub not_tested: Vec<String>,
     /// The runs with more harm than `never` and `max_downtime` allow. `None`: the scenario has neither.
     pub runs_breaking_limits: Option<u64>,
+    /// The verdict about those limits. A split brain breaks them, too.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub verdict: Option<CampaignVerdict>,
     /// Whether leases use compare-and-write.
     #[serde(skip)]
     pub is_caw: bool,
@@ -179,6 +184,17 @@ pub struct Column {
     /// See [`Harm::written_twice`]. `None`: the runs had no volumes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub volumes_written_twice: Option<Estimate>,
+    /// The volumes to which a write failed. `None`: the runs had no volumes. A VM counts as `paused` instead.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub volumes_with_failed_writes: Option<Estimate>,
+}
+
+fn verdict_on_limits(runs: &[Harm], [variant, original]: [&Scenario; 2], tested: &Tested) -> CampaignVerdict {
+    let has_failed = runs.iter().any(|run| run.breaks_limits || run.two_owners > 0 || run.written_twice > 0);
+    let mut gaps = Gaps::of(variant, Some(tested));
+    gaps.ignored.extend(Gaps::of_unchecked_runs(original));
+    let evidence = Evidence::of_finished_runs(has_failed, &gaps);
+    published(judge(&evidence), &evidence).0
 }
 
 impl Column {
@@ -190,9 +206,14 @@ impl Column {
             tested.merge(&run.tested);
         }
         // What has no effect in the file itself says nothing against one of the choices.
-        let (mut not_tested, of_file) = (tested.objections(variant), original.without_effect());
-        not_tested.extend(variant.without_effect().into_iter().filter(|reason| !of_file.contains(reason)));
+        let (mut not_tested, of_file) = (tested.objections(variant), unused(original));
+        for key in unused(variant) {
+            if !of_file.contains(&key) && !key.is_side_effect(original) {
+                not_tested.push(key.to_string());
+            }
+        }
         let mean = |of: fn(&Harm) -> f64| Estimate::mean(runs.iter().map(of));
+        let has_volumes = runs.iter().any(|run| run.has_used_volume);
         Column {
             settings,
             io_timeout: 0,
@@ -204,6 +225,7 @@ impl Column {
             runs_breaking_limits: variant
                 .limits_harm()
                 .then(|| runs.iter().filter(|run| run.breaks_limits).count() as u64),
+            verdict: variant.limits_harm().then(|| verdict_on_limits(runs, [variant, original], &tested)),
             is_caw: false,
             adoption_fails: false,
             needs_fencing: false,
@@ -220,10 +242,8 @@ impl Column {
             restart_median_seconds: Estimate::quantile(runs, |run| &run.restarts, 0.5),
             still_down: mean(|run| run.downtimes.iter().filter(|wait| matches!(wait, Wait::Longer(_))).count() as f64),
             two_owners_seconds: mean(|run| run.two_owners as f64 / 1e6),
-            volumes_written_twice: runs
-                .iter()
-                .any(|run| run.has_used_volume)
-                .then(|| mean(|run| run.written_twice as f64)),
+            volumes_written_twice: has_volumes.then(|| mean(|run| run.written_twice as f64)),
+            volumes_with_failed_writes: has_volumes.then(|| mean(|run| pairs::failing_volumes(run).len() as f64)),
         }
     }
 

@@ -1,10 +1,11 @@
 //! Words the parts of an answer that stand around the account of its run.
 
 use super::{Answers, Finished, RUNS_WITHOUT_SETTINGS, holds_as_expected, witness_command};
-use crate::campaigns::{Seeds, Subject};
+use crate::harness::campaigns::{Seeds, Subject};
+use crate::harness::origin::is_own;
 use crate::misuse::Misuse;
 use crate::screen::Screen;
-use crate::selection::{is_own, word};
+use crate::selection::word;
 use model::history::Property;
 use reports::harm::OF_SHARED_WRITERS;
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
@@ -136,8 +137,9 @@ impl Answers<'_> {
     /// Returns sentences about what the runs have tested, and about the keys of the scenario that had no effect.
     fn of_coverage(&self, Finished { subject, judged, tested, .. }: &Finished<'_>) -> Vec<String> {
         let (scenario, first_seed) = (subject.scenario, self.options.seeds.range().start);
+        let unsafe_settings = reports::tested::unsafe_settings(scenario, subject.profile);
         if judged.property.is_some() || judged.guided.is_some() || !self.options.route.is_plain() {
-            return scenario.without_effect();
+            return scenario.without_effect().into_iter().chain(unsafe_settings).collect();
         }
         let mut sentences = Vec::new();
         if self.options.generated {
@@ -146,6 +148,7 @@ impl Answers<'_> {
                 .push(format!("Each run had its own random scenario. To see one: leaselab scenario show {example}"));
         } else if self.is_alone || is_own(scenario) {
             sentences = tested.description(scenario);
+            sentences.extend(unsafe_settings);
         }
         if self.detail.verbose && self.is_alone && !matches!(self.options.seeds, Seeds::One(_)) {
             let case = Case::new(scenario, subject.profile, first_seed);

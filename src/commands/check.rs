@@ -3,19 +3,16 @@
 //! It can also show the states in a browser, with the Explorer of stateright.
 
 mod output;
-mod releases;
 mod root_causes;
-mod search;
-mod stuck;
 
+use crate::harness::check::{Answer, CheckerChoice, SearchOptions, Subject, releases, search};
+use crate::progress::Progress;
 use output::brief_text;
 pub(crate) use output::verbose_text;
-#[cfg(feature = "mutants")]
-pub(crate) use search::PathForm;
-pub(crate) use search::{Answer, CheckerChoice, SearchOptions, Subject, is_for_stateright, search};
 
 use crate::arguments::{Detail, Jobs, ResultFiles, bytes, duration, is_same_name, property};
 use crate::colour;
+use crate::harness::stopwatch::Stopwatch;
 use crate::interrupt;
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;
@@ -24,7 +21,6 @@ use crate::run_files::{RunFiles, write_run_files};
 use crate::scope;
 use crate::screen::Screen;
 use crate::selection::{self, Kind};
-use crate::stopwatch::Stopwatch;
 use clap::Args;
 use lease_core::mutants::Mutant;
 use lease_core::printable::shown;
@@ -39,9 +35,6 @@ use scenarios::{Behaviours, CheckPlan, ProfileName, Scenario, UnknownBehaviour};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
-
-/// With less memory than this, stateright searches only if the user asks for it.
-const STATERIGHT_MEMORY: u64 = 1 << 30;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
@@ -118,15 +111,11 @@ impl Arguments {
         self.profile.unwrap_or_else(|| world.usual_profile())
     }
 
-    /// Only our own search keeps to a small limit of memory, and says how far a stopped search is complete.
-    fn checker(&self, plan: &CheckPlan) -> CheckerChoice {
-        let may_be_stopped = self.bfs || self.budget.is_some() || plan.states.is_some();
-        if self.stateright {
-            CheckerChoice::Stateright
-        } else if may_be_stopped || self.max_memory < STATERIGHT_MEMORY {
-            CheckerChoice::Own
-        } else {
-            CheckerChoice::Fitting
+    fn checker(&self) -> CheckerChoice {
+        match (self.stateright, self.bfs) {
+            (true, _) => CheckerChoice::Stateright,
+            (false, true) => CheckerChoice::Own,
+            (false, false) => CheckerChoice::Fitting,
         }
     }
 
@@ -210,7 +199,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if let Some(address) = arguments.serve {
         return serve(&selected, arguments, address, screen);
     }
-    let search_options = search_options(arguments, &changes, screen.is_quiet);
+    let search_options = search_options(arguments, &changes);
+    interrupt::listen();
     if arguments.root_causes.root_causes {
         // The report is a file, also on standard output.
         if let Some(count) = scope::count_of_skipped(&skipped) {
@@ -231,11 +221,11 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     for (scenario, plan) in &selected {
         let (profile, mutant) = (arguments.profile_of(scenario), arguments.mutant());
         let subject = Subject { scenario, plan, profile, mutant, only: arguments.property };
-        let mut answer =
-            search(&subject, &SearchOptions { checker: arguments.checker(plan), ..search_options.clone() })?;
+        let mut answer = search(&subject, &search_options, &Progress::of_steps(screen.is_quiet))?;
         let is_plain_hardened = profile == ProfileName::Hardened && mutant.is_none() && changes == Changes::default();
         if is_plain_hardened && answer.judged.verdict == CampaignVerdict::Holds {
-            answer.proof.releases = releases::not_proved(&subject, &search_options, is_alone)?;
+            answer.proof.releases =
+                releases::not_proved(&subject, &search_options, &Progress::of_steps(screen.is_quiet), is_alone)?;
         }
         let again = reproducing_command(scenario, arguments, &changes);
         if !only_sums_up {
@@ -269,19 +259,16 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 }
 
 /// Returns the options that all searches share. Their budget begins now.
-fn search_options(arguments: &Arguments, changes: &Changes, is_quiet: bool) -> SearchOptions {
+fn search_options(arguments: &Arguments, changes: &Changes) -> SearchOptions {
     SearchOptions {
-        threads: arguments.jobs.number(),
         order: if arguments.bfs { Order::BreadthFirst } else { Order::DepthFirst },
         nearest_first: !arguments.bfs && !arguments.stateright,
-        checker: CheckerChoice::Own,
-        max_bytes: arguments.max_memory,
+        checker: arguments.checker(),
         budget: arguments.budget.map(|budget| (Stopwatch::start(), budget)),
-        tested_states: search::TESTED_STATES,
         stuck: arguments.stuck_states,
         // With any change of the state space, the file's number of states no longer applies.
         as_written: *changes == Changes::default(),
-        shows_progress: !is_quiet,
+        ..SearchOptions::of_check(arguments.jobs.number(), arguments.max_memory)
     }
 }
 

@@ -8,6 +8,7 @@ mod text;
 
 use crate::arguments::{Detail, Force, Jobs};
 use crate::destination::{Content, Destination};
+use crate::harness::origin::is_own;
 use crate::misuse::Misuse;
 use crate::pages::{About, page_of};
 use crate::progress::Progress;
@@ -228,7 +229,7 @@ fn runs_to_confirm(
     };
     let has_5 = sanlock.external().0.has_build_with(Formats::Sanlock5);
     let skip = |scenario: &Scenario| {
-        let is_too_new = !has_5 && scenario.needs_sanlock_5() && !selection::is_own(scenario);
+        let is_too_new = !has_5 && scenario.needs_sanlock_5() && !is_own(scenario);
         (is_too_new && !properties(scenario).is_empty()).then(|| {
             let scenario = Scenario { external: Some(sanlock.external()), ..scenario.clone() };
             Skipped::new(&scenario, scenario.sanlock_profile(), "the scenario needs sanlock 5".to_owned())

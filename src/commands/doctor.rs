@@ -25,7 +25,7 @@ use std::time::Duration;
 const PATIENCE: Duration = Duration::from_secs(12);
 /// Begins a line that only shows that the reading process makes progress. No text contains this character, because
 /// [`Screen`] escapes it.
-pub(crate) const SIGN_OF_LIFE: &str = "\u{1}";
+const SIGN_OF_LIFE: &str = "\u{1}";
 /// Follows [`SIGN_OF_LIFE`] in a line with the exit status of the findings. The next line is their headline.
 const BEFORE_HEADLINE: &str = "\u{2}";
 /// A longer list of what the hosts hold, in lines, would distract from a problem.

@@ -1,46 +1,37 @@
 //! `gate`: decides whether a change may be merged.
 //!
-//! The *fixed minimum* is a set of campaigns, searches and comparisons with recorded answers ([`plan`]), and is always
-//! run. A verdict that its scenario does not expect makes the gate *red*. A green gate's output fits on
-//! a screen, and a file contains the details.
+//! [`crate::harness::gate`] reaches the verdicts. A green gate's output fits on a screen, and a file contains the details.
 
 mod answer;
 mod baseline;
-mod checked;
-mod domains;
 mod green;
-mod guided;
 mod last_steps;
-mod minimum;
 mod pages;
-mod plan;
-mod pool;
 mod real;
-mod regressions;
 mod report;
 mod review;
 mod stale;
-mod variants;
+mod watcher;
+mod words;
 mod work;
-mod xleases;
 
 use crate::arguments::{Detail, Jobs, ResultFiles, duration};
-use crate::canary;
 use crate::destination::{Content, Destination, is_folder, make_folder};
+use crate::harness::gate::minimum::GateOptions;
+use crate::harness::gate::plan::Depth;
+use crate::harness::stopwatch::Stopwatch;
 use crate::interrupt;
-use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::result_files::Outputs;
 use crate::sanlock::RealPrograms;
 use crate::screen::Screen;
 use crate::settings::SettingOptions;
-use crate::stopwatch::Stopwatch;
 use answer::Answer;
 use clap::Args;
-use minimum::GateOptions;
-use plan::{Depth, Selection};
 use reports::results::CheckResult;
+use reports::verdict;
 use review::ReviewOptions;
+use scenarios::{Expected, ProfileName};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use work::Work;
@@ -70,7 +61,7 @@ pub(crate) struct Arguments {
     /// scenarios. With --sanlock: make more runs, also of random scenarios
     #[arg(long, value_name = "D", value_parser = duration)]
     budget: Option<Duration>,
-    /// Stop at the first failure
+    /// Stop at the first failure. A stale seed or number of states does not stop the gate
     #[arg(long)]
     fail_fast: bool,
     /// Write all results to this file, with a summary of each failure; by default to target/gate.txt if the
@@ -98,11 +89,10 @@ impl Arguments {
         self.scenarios.is_empty()
     }
 
-    fn options(&self, is_quiet: bool) -> GateOptions {
+    fn options(&self) -> GateOptions {
         GateOptions {
             blind: self.blind,
             fail_fast: self.fail_fast,
-            is_quiet,
             #[cfg(feature = "mutants")]
             mutant: self.mutant,
             ..GateOptions::new(if self.quick { Depth::Quick } else { Depth::Deep }, self.jobs.number())
@@ -146,9 +136,13 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if let Some(comparison) = &comparison {
         findings.checked.extend(comparison.verdicts(work.options));
     }
-    work.spend_budget(&mut findings);
+    work.spend_budget(&mut findings, screen.is_quiet);
     for check in &mut findings.checked {
-        check.invocation = work.invocation.clone();
+        check.invocation = work.invocation.with_outage_delay(check.outage_delay);
+    }
+    if interrupt::interrupted() && findings.unfinished.is_empty() {
+        // What was left has no verdict of its own, as the search of `--budget`.
+        findings.unfinished.push(verdict::interrupted("gate", ProfileName::Hardened, &Expected::Holds));
     }
 
     let (comparison, seconds) = (comparison.as_ref(), watch.elapsed().as_secs());
@@ -178,23 +172,11 @@ fn deliver(
             Err(error) => screen.report_write_error(&error),
         }
     }
-    let is_interrupted = interrupt::interrupted();
+    let is_interrupted = interrupt::interrupted() && !answer.findings.unfinished.is_empty();
     answer.print(&judged, written_report, is_interrupted, screen)?;
     if let Err(error) = answer.write_results(&judged, outputs) {
         screen.report_write_error(&error);
     }
     let status_unless_red = if is_interrupted { 3 } else { 0 };
     Ok(screen.status(if answer.is_red() { 1 } else { status_unless_red }))
-}
-
-/// Runs the deep gate on the whole catalogue, up to the first wrong verdict. Returns what is wrong, with the commands
-/// that reproduce it. Empty if the gate is green.
-pub fn wrong_verdicts() -> Vec<String> {
-    let (selection, canary) = (Selection::catalogue(Depth::Deep), canary::scenario());
-    let options = GateOptions { fail_fast: true, ..GateOptions::new(Depth::Deep, crate::arguments::cores()) };
-    let findings = minimum::run(&selection, &canary, options, &Invocation::default());
-    let findings = findings.unwrap_or_else(|error| panic!("the catalogue can be read: {error}"));
-    let wrong = findings.checked.iter().filter(|checked| checked.is_wrong());
-    let wrong = wrong.map(|checked| format!("{}\n  again: {}", checked.line(), checked.again()));
-    wrong.chain(findings.different.iter().map(ToString::to_string)).collect()
 }

@@ -7,17 +7,17 @@
 //! mutant is *built* if it is implemented.
 
 use crate::arguments::{Force, Jobs, duration};
-use crate::commands::check::{self, Answer};
 use crate::destination::{Content, Destination};
+use crate::harness::check::{self, Answer};
+use crate::harness::stopwatch::Stopwatch;
 use crate::interrupt;
 use crate::misuse::Misuse;
+use crate::progress::Progress;
 use crate::run_files::refresh_story;
 use crate::screen::Screen;
 use crate::selection::{self, Kind};
-use crate::stopwatch::Stopwatch;
 use clap::Args;
 use lease_core::mutants::Mutant;
-use model::checker::search::Order;
 use model::history::Property;
 use reports::markdown::{heading, row as table_row, text as plain};
 use scenarios::{
@@ -362,21 +362,15 @@ impl Hunt<'_> {
             let plan = scenario.check.as_ref().expect("it is a world");
             let left = self.arguments.budget.saturating_sub(watch.elapsed());
             let search_options = check::SearchOptions {
-                threads: 1,
-                order: Order::DepthFirst,
-                nearest_first: false,
-                checker: check::CheckerChoice::Own,
-                max_bytes: WORLDS_MEMORY,
                 // A bug in the engine may make a small state space infinite, so each gets a third of the time left.
                 budget: Some((Stopwatch::start(), left / 3)),
-                tested_states: 0,
-                stuck: false,
                 as_written: false,
-                shows_progress: !self.is_quiet,
+                ..check::SearchOptions::new(1, WORLDS_MEMORY)
             };
             let subject =
                 check::Subject { scenario, plan, profile: ProfileName::Hardened, mutant: Some(mutant), only: None };
-            let Answer { judged, found, .. } = check::search(&subject, &search_options)?;
+            let Answer { judged, found, .. } =
+                check::search(&subject, &search_options, &Progress::of_steps(self.is_quiet))?;
             // An assertion only shows that the state space cannot represent the mutant. That does not count as caught.
             let Some(property) = judged.property.filter(|property| Property::from_id(property).is_some()) else {
                 continue;

@@ -1,10 +1,10 @@
 //! `shrink`: finds a shorter trace (a recorded run) that violates the same property as a given trace.
 
 use crate::arguments::{Detail, Force, duration};
-use crate::budget::Budget;
 use crate::described;
 use crate::destination::{Content, Destination};
-use crate::interrupt;
+use crate::harness::budget::Budget;
+use crate::interrupt::{self, Interrupts};
 use crate::misuse::Misuse;
 use crate::run_files::refresh_story;
 use crate::sanlock::RealPrograms;
@@ -60,8 +60,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 
     interrupt::listen();
     let budget = Budget::start(Some(arguments.budget));
-    let shrunk =
-        shrink(&trace, &mut || budget.may_begin()).map_err(|why| Misuse::new(format_args!("{file}: {why}")))?;
+    let shrunk = shrink(&trace, &mut || budget.may_begin(&Interrupts))
+        .map_err(|why| Misuse::new(format_args!("{file}: {why}")))?;
     let mut small = shrunk.trace.clone();
     refresh_story(&mut small);
     destination.write_text(&small.to_string())?;

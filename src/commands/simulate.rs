@@ -13,11 +13,12 @@ use crate::answers::{self, Answers, Finished};
 use crate::arguments::property;
 use crate::arguments::{Detail, Jobs, ResultFiles, duration, seeds};
 use crate::behaviours::BehaviourOptions;
-use crate::budget::Budget;
-use crate::campaigns::{CampaignOptions, Seeds};
-use crate::canary;
 use crate::described::{self, DescribedRun, violating_case};
 use crate::destination::{Content, Destination};
+use crate::harness::budget::Budget;
+use crate::harness::campaigns::{CampaignOptions, Seeds};
+use crate::harness::canary;
+use crate::interrupt::{self, Interrupts};
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::result_files::Outputs;
@@ -147,7 +148,7 @@ impl Arguments {
     }
 
     /// Returns the seeds and the options of the campaigns. With `--shard`, the seeds are only those of that part.
-    fn campaign_options(&self, is_quiet: bool) -> CampaignOptions {
+    fn campaign_options(&self) -> CampaignOptions {
         let of_part = self.shard.map(|shard| shard.seeds(&part::all_seeds(shard, self.seeds.as_ref())));
         let seeds = match (self.seed, &self.seeds, self.budget) {
             (Some(seed), ..) => Seeds::One(seed),
@@ -168,7 +169,6 @@ impl Arguments {
             generated: self.generated.generated,
             guided: self.guided,
             route: self.route.clone().unwrap_or_default(),
-            is_quiet,
             ..CampaignOptions::new(seeds, self.jobs.number())
         }
     }
@@ -222,12 +222,13 @@ fn run_campaigns(selected: Selection, arguments: &Arguments, screen: &mut Screen
 
     // The canary backs the claim that there is no violation. A single seed makes no such claim: it is run to see what
     // it does.
-    let options = arguments.campaign_options(screen.is_quiet);
+    let options = arguments.campaign_options();
+    interrupt::listen();
     let profiles = scenarios.iter().map(|scenario| arguments.profile_of(scenario)).collect::<BTreeSet<_>>();
     let profiles = profiles.into_iter().filter(|_| arguments.seed.is_none()).collect::<Vec<_>>();
-    let canaries = canary::run(&profiles, options.jobs, options.blind, options.is_quiet);
+    let canaries = canary::run(&profiles, options.jobs, options.blind, &Interrupts);
     let budget = Budget::start(options.budget);
-    let trials = engines::run(&scenarios, arguments, &options, budget);
+    let trials = engines::run(&scenarios, arguments, &options, budget, screen.is_quiet);
     let scope = scope_of(&trials, skipped, arguments, &options);
     let drawn = if options.generated { generated::scenario_to_show(&trials[0].deciding) } else { None };
     let mut trials = trials;

@@ -7,6 +7,7 @@ mod words;
 use crate::advice;
 use crate::arguments::{Force, Jobs, duration, seeds};
 use crate::destination::{Content, Destination};
+use crate::harness::origin::is_own;
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::progress::Progress;
@@ -165,9 +166,11 @@ impl<'a> Work<'a> {
         // The moment in the scenario holds only for its own io_timeout.
         let changes_timeout = choices.iter().any(|choice| choice.value("io_timeout").is_some());
         let is_replay = scenario.incident.is_some() && scripted::has_outage(scenario);
-        let draws_moment = is_replay || changes_timeout && scripted::has_outage(scenario);
+        let is_about_timeout = is_replay || changes_timeout && scripted::has_outage(scenario);
+        // As in the gate, a limit on harm must hold at each moment.
+        let draws_moment = is_about_timeout || scenarios::moments::must_try_all(scenario);
         // Without a timeout, no io_timeout decides whether an outage costs the leases.
-        let wants_advice = draws_moment && !variants.iter().all(lacks_timeout);
+        let wants_advice = is_about_timeout && !variants.iter().all(lacks_timeout);
         let advice = if wants_advice { advice_for(scenario, &variants, arguments.outage) } else { None };
         Ok(Work { arguments, scenario, choices, variants, profile, is_replay, draws_moment, advice })
     }
@@ -184,6 +187,7 @@ impl<'a> Work<'a> {
         let Work { arguments, scenario, variants, advice, .. } = self;
         let watchdog = variants.iter().map(|variant| scripted::setting(variant).watchdog).fold(f64::MAX, f64::min);
         let of_timeouts = [self.io_timeout_warning(), watchdog_warning(watchdog)].into_iter().flatten();
+        let unjudged = scenarios::Gaps::of_unchecked_runs(scenario).filter(|_| is_own(scenario));
         Comparison {
             scenario: scenario.name.clone(),
             profile: self.profile.id(),
@@ -197,7 +201,7 @@ impl<'a> Work<'a> {
                 survives_all: advice.outlasting.is_none(),
                 text: advice::paragraph(advice, watchdog),
             }),
-            warnings: of_timeouts.chain(scenario.without_effect()).collect(),
+            warnings: of_timeouts.chain(scenario.without_effect()).chain(unjudged).collect(),
             kinds_of_lease: words::kinds_of_lease(self, true),
             io_timeout: scripted::io_timeout(scenario),
             watchdog: scripted::setting(scenario).watchdog as u32,
@@ -301,8 +305,7 @@ fn advice_for(scenario: &Scenario, variants: &[Scenario], outage: Option<Duratio
         (None, _) => {
             let shortest = variants.iter().map(scripted::io_timeout).min()?;
             let own = scripted::io_timeout(scenario);
-            let is_present =
-                selection::is_own(scenario) || variants.iter().any(|variant| scripted::io_timeout(variant) == own);
+            let is_present = is_own(scenario) || variants.iter().any(|variant| scripted::io_timeout(variant) == own);
             Advice::of(&outages, if is_present { shortest.max(own) } else { shortest })
                 .filter(|advice| !advice.is_met_by(shortest))
         }

@@ -1,11 +1,11 @@
 //! Prints why a run went wrong, what an operator can do, and what the software would have to change.
 
 use crate::arguments::Detail;
+use crate::harness::origin::is_own;
+use crate::harness::worse::is_split_brain;
 use crate::interrupt::may_go_on;
 use crate::misuse::Misuse;
 use crate::screen::Screen;
-use crate::selection::is_own;
-use crate::worse::is_split_brain;
 use page::remedies::{NOT_TESTED, Remedies, Remedy, WHAT_TO_DO, WHY, general_advice};
 use reports::account::{Account, Advice, Severity, reason_of_outage};
 use scenarios::{Run, Scenario, Verdict};

@@ -47,6 +47,8 @@ fn public_items_are_on_the_list() {
         let text = std::fs::read_to_string(folder.join("lib.rs")).expect("each crate is a library");
         crates.read(&[name.replace('-', "_")], &text, &folder);
     }
+    let program = std::fs::read_to_string(root.join("src/lib.rs")).expect("it is there");
+    crates.read(&["leaselab".to_owned()], &program, &root.join("src"));
     for (name, folder) in PARTS {
         let text = std::fs::read_to_string(root.join(folder).join("lib.rs")).expect("each crate is a library");
         crates.read_part(name, &text, &root.join(folder));

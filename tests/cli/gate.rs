@@ -26,9 +26,9 @@ fn the_quick_gate_is_green_has_every_scenario_and_reaches_every_coverage_mark() 
 #[test]
 fn a_seed_that_only_the_deep_gate_finds_can_be_pinned() {
     let folder = folder("gate-pinned");
-    // The daemon rarely comes back before the run ends.
-    let text =
-        SHORT_SPLIT_BRAIN.replace("lasts = \"1s\"", "lasts = \"1s..800s\"") + "[faults]\nmix = \"uniform\"\n[expect]\n";
+    // The daemon rarely comes back before the run and its overtime end.
+    let text = SHORT_SPLIT_BRAIN.replace("lasts = \"1s\"", "lasts = \"1s..9000s\"")
+        + "[faults]\nmix = \"uniform\"\n[expect]\n";
     let gate = |expect: &str, arguments: &str| {
         std::fs::write(folder.join("own.toml"), format!("{text}{expect}")).unwrap();
         let output = leaselab_in(&folder, &format!("gate own.toml {arguments}"));

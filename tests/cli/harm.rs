@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use text::number::{counted, grouped};
 
 /// A scenario, a line of `[expect]` that it breaks, the symptom, and words of the answer.
-pub(crate) const FORBIDDEN: [(&str, &str, Symptom, &str); 10] = [
+pub(crate) const FORBIDDEN: [(&str, &str, Symptom, &str); 11] = [
     ("restart-only", "never = ['kill', 'reset']", Symptom::ForbiddenReset, "The watchdog reset host A."),
     ("restart-only", "never = ['kill']", Symptom::ForbiddenKill, "a reset by the watchdog killed pg on host A"),
     ("ovirt-75", "never = ['kill']", Symptom::ForbiddenKill, "and the scenario allows no kill"),
@@ -23,6 +23,7 @@ pub(crate) const FORBIDDEN: [(&str, &str, Symptom, &str); 10] = [
     ("lease-75", "max_downtime = '74s'", Symptom::ForbiddenDowntime, "lease R1 had been down for more than the 74 s"),
     ("slow-storage", "never = ['kill']", Symptom::NeverInUse, "Host A never joined"),
     ("group-never-starts", "never = ['kill']", Symptom::NeverInUse, "Host A never joined"),
+    ("no-queue", "never = ['failed-write']", Symptom::ForbiddenFailedWrite, "db got an I/O error on host A"),
 ];
 
 fn text_of(name: &str) -> String {

@@ -61,11 +61,17 @@ fn an_interrupted_gate_is_undecided() {
     // This search takes much longer than the test waits.
     let world = WORLD.replace("acquires = 1\n", "").replace("hosts = 2", "hosts = 3");
     std::fs::write(folder.join("world.toml"), world).expect("it can be written");
+    std::fs::write(folder.join("later.toml"), crate::gate::SHORT_SPLIT_BRAIN.replace("sanlock_3_8_5", "hardened"))
+        .unwrap();
     let mut gate = Command::new(LEASELAB);
-    let gate =
-        gate.args(["gate", "world.toml", "--json", "gate.json"]).current_dir(&folder).stdout(Stdio::piped()).spawn();
-    let gate = gate.expect("it runs");
+    let gate = gate
+        .args("gate world.toml later.toml --json gate.json --junit gate.xml --report gate.txt".split(' '))
+        .current_dir(&folder)
+        .stdout(Stdio::piped())
+        .spawn();
+    let mut gate = gate.expect("it runs");
     while !handles_sigterm(gate.id()) {
+        assert!(gate.try_wait().unwrap().is_none(), "the gate has ended by itself");
         std::thread::sleep(std::time::Duration::from_millis(50));
     }
     // By then, the self-test has ended, but the search has not.
@@ -79,6 +85,13 @@ fn an_interrupted_gate_is_undecided() {
     assert!(told.starts_with("UNDECIDED: interrupted"), "{told}");
     let results = std::fs::read_to_string(folder.join("gate.json")).expect("the results so far are written");
     assert!(!results.contains("\"unexpected\""), "{results}");
+    let document = crate::support::json(&folder.join("gate.json"));
+    for name in ["world", "later"] {
+        let is_open = |it: &serde_json::Value| it["scenario"] == name && it["standing"] == "undecided";
+        assert!(document["results"].as_array().unwrap().iter().any(is_open), "{name}: {results}");
+    }
+    assert!(crate::support::read(&folder.join("gate.xml")).contains("<error type=\"undecided\" message=\"interrupted"));
+    assert!(crate::support::read(&folder.join("gate.txt")).contains("interrupted"));
 }
 
 /// `daemon-crash` names seed 213 for I-ANS. If all seeds were tried in order, 61 would be the first to violate it.

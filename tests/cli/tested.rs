@@ -128,10 +128,11 @@ fn another_io_timeout_meets_the_outage_at_each_moment() {
 fn each_blind_spot_makes_the_verdict_not_exercised() {
     let event = |rest: &str| format!("{DB}[[event]]\n{rest}\n");
     let lvm = "[run]\nprofile = \"sanlock_3_8_5\"\nduration = \"100s\"\nheal = false\n[[volume_group]]\n[[volume]]\non = \"A\"\n";
+    let patient = |name| sample(name).replace("max_downtime = \"60s\"", "max_downtime = \"24h\"");
     for (kind, text) in [
         ("never-ran", sample("vm-never-runs")),
-        ("not-started", sample("failed-handover")),
-        ("not-started", sample("failed-cold-move")),
+        ("not-started", patient("failed-handover")),
+        ("not-started", patient("failed-cold-move")),
         ("unused", format!("{lvm}[[volume]]\nname = \"spare\"\n[expect]\nnever = [\"kill\"]\n")),
         ("late-event", event("at = \"100s..400s\"\ndo = \"cut\"\nlasts = \"1s\"\n[expect]\nnever = [\"kill\"]")),
         ("still-down", event("at = \"100s\"\ndo = \"cut\"\n[expect]\nmax_downtime = \"24h\"")),
@@ -171,12 +172,16 @@ fn a_fault_that_tests_nothing_gets_a_warning_although_another_hits() {
         ("unused-storage", "cut (line 17) hit no VM"),
         ("outage-before-the-vm", "hit no VM"),
         ("limit-is-used-up", "[limits] kept a fault from happening"),
-        ("late-restart", "still lasted at the end"),
         ("late-report", "still lasted at the end"),
     ] {
-        let answer = run(&desk(name, &sample(name)), "simulate my.toml --seeds 2", 0);
+        // There, the random fault happens in no run.
+        let status = if name == "limit-is-used-up" { 3 } else { 0 };
+        let answer = run(&desk(name, &sample(name)), "simulate my.toml --seeds 2", status);
         assert!(answer.contains(words), "{name}: {answer}");
     }
+    // With a fence agent that lies, this file has a split brain on its way.
+    let honest = desk("late-restart", &sample("late-restart").replace("power_management = \"lies\"", ""));
+    assert!(run(&honest, "simulate my.toml --seeds 2", 0).contains("still lasted at the end"));
     let text = format!("{DB}[[event]]\nat = \"100s\"\ndo = \"cut\"\nlasts = \"5s\"\n[expect]\nnever = [\"kill\"]\n");
     let answer = run(&desk("whole", &text), "gate my.toml --quick", 0);
     assert!(!answer.contains("tested") && answer.contains("fewer than 1 in 13 runs"), "{answer}");

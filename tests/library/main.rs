@@ -11,6 +11,7 @@ mod lvm;
 mod lvm_releases;
 mod lvm_worlds;
 mod own_failure;
+mod pool_walks;
 #[path = "../support/mod.rs"]
 mod support;
 mod timings;

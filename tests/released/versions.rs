@@ -56,13 +56,23 @@ fn distinct(ending: &str) -> Vec<&'static File> {
 const OUTDATED: [&str; 3] = ["/B26g.trace", "/B29a.trace", "/B69a.trace"];
 
 #[test]
-fn every_scenario_opens() {
+fn every_scenario_opens_and_has_no_ignored_demand() {
     let files = distinct(".toml");
     let broken = breaks(&files, |_, File { version, name, text }| {
-        Vec::from_iter(scenarios::Scenario::parse("released", name, text).err().map(|why| format!("{version}: {why}")))
+        let unused = match scenarios::Scenario::parse("released", name, text) {
+            Ok(scenario) => scenarios::unused(&scenario),
+            Err(why) => return vec![format!("{version}: {why}")],
+        };
+        unused.iter().filter(|key| key.is_demand).map(|key| format!("{version} {name}: {key}")).collect()
     });
     assert!(files.len() > 600);
-    assert!(broken.is_empty(), "{} of {} do not open:\n{}", broken.len(), files.len(), broken.join("\n"));
+    assert!(
+        broken.is_empty(),
+        "{} of {} do not open, or ignore a demand:\n{}",
+        broken.len(),
+        files.len(),
+        broken.join("\n")
+    );
 }
 
 #[test]

@@ -87,6 +87,7 @@ use crate::earliest::{Earliest, checks_caches};
 use crate::event::Event;
 use crate::excuse::Excused;
 use crate::external::ExternalSetup;
+use crate::holders::Protected;
 use crate::instant::Instant;
 use crate::setup::{Host, ResourceIx, Setup};
 use kinds::{Kind, Kinds};
@@ -226,6 +227,10 @@ impl History {
     #[inline]
     pub fn violations(&self) -> &[Violation] {
         self.violations.all()
+    }
+
+    pub(crate) fn awaited_returns(&self, setup: &Setup) -> Vec<(Protected, Instant)> {
+        self.vm_downtime.awaited(setup).chain(self.reactivation.awaited(setup)).collect()
     }
 
     pub fn counts(&self) -> &Counts {

@@ -40,6 +40,14 @@ impl Reactivation {
         Reactivation { judged: judged.collect(), ..Reactivation::default() }
     }
 
+    /// Returns the volumes that are down, each with the time by which it must be back.
+    pub(super) fn awaited(&self, setup: &Setup) -> impl Iterator<Item = (Protected, Instant)> {
+        self.down.iter().filter_map(|(&lock, &since)| {
+            let (_, most) = setup.lvm.lock(lock).back?;
+            Some((Protected::Volume(lock), since?.after_micros(most)))
+        })
+    }
+
     #[inline]
     pub(super) fn on_event(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) -> Verdict {
         let is_relevant = || EVENTS.contains(Kind::of(event));

@@ -140,4 +140,8 @@ symptoms! {
         WatchdogFedWrongly "A watchdog is fed for longer than the last stamp of its host allows.";
     Pace:
         IoGivenUpEarly "A renewal gives an I/O up before its time is over.";
+
+    // No misstep.
+    Up:
+        ForbiddenFailedWrite "A write of a machine, or to a volume, gets an I/O error, and the scenario forbids that.";
 }

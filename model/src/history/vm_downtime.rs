@@ -59,6 +59,14 @@ impl VmDowntime {
         Ok(())
     }
 
+    /// Returns the machines that are down and have a limit, each with the time by which it must be back.
+    pub(super) fn awaited(&self, setup: &Setup) -> impl Iterator<Item = (Protected, Instant)> {
+        self.down.iter().filter_map(|&(vm, since)| {
+            let (_, most) = setup.vms[usize::from(vm.0)].back?;
+            Some((Protected::Machine(vm), since.after_micros(most)))
+        })
+    }
+
     /// Whether any machine is down, so that its restart may become overdue.
     #[inline]
     pub(super) fn awaits_start(&self) -> bool {

@@ -54,6 +54,9 @@ pub(crate) fn forbidden(scenario: &Scenario, observation: &Observation) -> Vec<S
     if limits.reset || limits.kill && has_reset_a_user {
         broken.extend(resets(observation, as_in_json));
     }
+    if limits.failed_write {
+        broken.extend(on_hosts("writes failed", &observation.failed_writes, as_in_json));
+    }
     for subject in &observation.subjects {
         if let (Some(downtime), Some(most)) = (subject.downtime, limits.downtime_micros_max)
             && downtime * SECOND > most

@@ -80,6 +80,7 @@ pub(super) fn headline(violation: &Violation, names: Names<'_>) -> String {
             _ if names.0.lvm.is_empty() => format!("The program with {subject} was killed on {host}"),
             _ => format!("{host:#} lost the lock of {guarded} while that was active"),
         },
+        Symptom::ForbiddenFailedWrite => format!("{guarded:#} got an I/O error on {host}"),
         Symptom::ForbiddenDowntime => format!("{guarded:#} was down for longer than the scenario allows"),
         Symptom::NeverInUse => format!("{host:#} never joined, and {guarded} was never in use"),
         Symptom::BelievedOnTwoHosts => "The manager believed that one VM ran on two hosts".to_owned(),

@@ -178,7 +178,11 @@ impl Draft<'_> {
         {
             return;
         }
-        if let Symptom::ForbiddenKill | Symptom::ForbiddenReset | Symptom::ForbiddenDowntime = violation.symptom {
+        if let Symptom::ForbiddenKill
+        | Symptom::ForbiddenReset
+        | Symptom::ForbiddenDowntime
+        | Symptom::ForbiddenFailedWrite = violation.symptom
+        {
             // The lead already says what the scenario allows.
             self.harm = "";
             self.describe_loss_of_storage();

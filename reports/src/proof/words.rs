@@ -59,7 +59,7 @@ impl Proof {
 
     fn untested_text(&self) -> String {
         let mut text = format!("Not tested. The search leaves out {}.\n", self.left_out.join("; "));
-        for sentence in &self.untested {
+        for sentence in self.untested.iter().chain(&self.without_effect) {
             let _ = writeln!(text, "{sentence}");
         }
         text

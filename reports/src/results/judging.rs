@@ -1,12 +1,13 @@
-//! Judges a campaign: compares what its seeds have shown with the expectation of the scenario.
+//! Puts what the seeds of a campaign have shown before the judge, and words its ruling.
 //!
 //! A *breach* is a violated property with its first seed. A witness is *stale* if it no longer shows its violation.
 
-use super::{CampaignVerdict, CheckResult, Counts, Expectation, Guided, ViolatedProperty, WitnessAdvice, described};
+use super::{CampaignVerdict, CheckResult, Counts, Guided, ViolatedProperty, WitnessAdvice, described};
 use crate::confidence::Share;
+use crate::verdict::{CampaignFacts, published, reason_of_gaps};
 use model::history::Property;
 use model::{Instant, Limits};
-use scenarios::{Expected, ProfileName, Witness};
+use scenarios::{Evidence, Expected, Gaps, Policy, ProfileName, Reach, Ruling, Violations, Witness, judge};
 use text::number::counted;
 
 /// How many of the requested seeds a campaign has run.
@@ -67,6 +68,8 @@ impl CampaignEvidence<'_> {
     ///   happen. This is true for one seed as for a thousand, because the run does not test what did not happen.
     /// * If not all requested seeds were run, the result is "undecided" instead of "holds".
     /// * If two runs of one seed differ, the result is unexpected, whatever else was found.
+    ///
+    /// This judges only the runs that were made. To test all that a file says, use `leaselab::Gate`.
     pub fn judge(self) -> CheckResult {
         self.judge_with(None)
     }
@@ -74,54 +77,118 @@ impl CampaignEvidence<'_> {
     /// Judges like [`CampaignEvidence::judge`]. With `guided`, the seeds are expeditions of a guided search. Their runs
     /// are no sample, so the result then has no share.
     pub fn judge_with(self, guided: Option<Guided>) -> CheckResult {
-        let share = match (self.extent, self.counts.seeds) {
-            _ if guided.is_some() => None,
+        CampaignFacts { guided, ..CampaignFacts::without_file(self) }.judge()
+    }
+}
+
+impl CampaignFacts<'_> {
+    /// Has [`judge`] decide, and puts its ruling into words.
+    pub fn judge(&self) -> CheckResult {
+        let campaign = &self.campaign;
+        let share = match (campaign.extent, campaign.counts.seeds) {
+            _ if self.guided.is_some() => None,
             (Extent::OneSeed | Extent::Witnesses, _) | (_, 0) => None,
-            (_, seeds) => Some(Share::of(self.breaches.iter().map(|breach| breach.seeds).sum(), seeds)),
+            (_, seeds) => Some(Share::of(campaign.breaches.iter().map(|breach| breach.seeds).sum(), seeds)),
         };
-        let not_exercised = if self.breaches.is_empty() { self.not_exercised() } else { Vec::new() };
-        let (verdict, standing, why) = if self.breaches.is_empty() {
-            self.judge_without_violation(share, guided.as_ref(), &not_exercised)
+        let mut gaps = self.gaps.clone();
+        if campaign.breaches.is_empty() {
+            gaps.never_happened.extend(campaign.not_exercised());
         } else {
-            self.judge_with_violations(share)
+            gaps.never_happened.clear();
+        }
+        let evidence = Evidence {
+            expected: campaign.expected,
+            policy: self.policy,
+            violations: self.violations(),
+            reach: match campaign.extent {
+                Extent::Cut(_) => Reach::Cut,
+                Extent::OneSeed => Reach::OneSeed,
+                Extent::Witnesses | Extent::Complete | Extent::Part => Reach::AllSeeds,
+            },
+            gaps: &gaps,
+            is_contradictory: campaign.unrepeatable.is_some(),
         };
-        let (standing, why) = match &self.unrepeatable {
-            Some(what) => (Expectation::Unexpected, what.clone()),
-            None => (standing, why),
+        let ruling = judge(&evidence);
+        let (verdict, standing) = published(ruling, &evidence);
+        let why = self.reason(ruling, &gaps, share);
+        let (expected, expected_properties) = expected_result(campaign.expected);
+        let violations = [&campaign.breaches[..], &self.further].concat();
+        let (described, doubt) = match ruling {
+            Ruling::NotExercised => (None, gaps.doubts.first()),
+            _ => (described(&violations, campaign.expected), None),
         };
-        let (expected, expected_properties) = expected_result(self.expected);
-        let single_seed = (self.extent == Extent::OneSeed).then_some(self.first_seed);
-        let described = described(&self.breaches, self.expected);
+        let single_seed = (campaign.extent == Extent::OneSeed).then_some(campaign.first_seed);
         CheckResult {
-            advice: self.advice(),
-            sanlock: None,
-            scenario: self.scenario.to_owned(),
-            profile: self.profile,
+            advice: campaign.advice(),
+            sanlock: self.sanlock.clone(),
+            scenario: campaign.scenario.to_owned(),
+            profile: campaign.profile,
             verdict,
             expected,
             expected_properties,
             standing,
-            seed: described.map(|breach| breach.seed).or(single_seed),
+            seed: described.map(|breach| breach.seed).or(doubt.map(|(_, seed)| *seed)).or(single_seed),
             property: described.map(|breach| breach.property.clone()),
-            violations: self.breaches,
-            not_exercised,
-            digest: Some(self.digest),
+            violations,
+            not_exercised: gaps.never_happened,
+            digest: Some(campaign.digest),
             trace: None,
             page: None,
-            limits: self.limits,
+            limits: campaign.limits,
             share,
             why,
-            unrepeatable: self.unrepeatable,
-            seconds: self.seconds,
-            counts: self.counts,
+            unrepeatable: campaign.unrepeatable.clone(),
+            seconds: campaign.seconds,
+            counts: campaign.counts.clone(),
             searched: None,
-            guided,
+            guided: self.guided.clone(),
         }
     }
 
-    /// Judges a campaign that has found a violation. Returns the verdict, whether it is the expected one, and the
-    /// reason in one sentence.
-    fn judge_with_violations(&self, share: Option<Share>) -> (CampaignVerdict, Expectation, String) {
+    fn violations(&self) -> Violations {
+        let campaign = &self.campaign;
+        let is_unnamed = |found: &ViolatedProperty| !campaign.expected.names(found.first_property());
+        // The exit status of released versions follows the first violation, unless the file names its profile.
+        let counts = |found: &ViolatedProperty| found.is_own_failure() || self.names_profile && is_unnamed(found);
+        if campaign.breaches.iter().any(is_unnamed) || self.further.iter().any(counts) {
+            Violations::Unexpected
+        } else if campaign.breaches.is_empty() {
+            Violations::None
+        } else if campaign.missing_violations().is_empty() {
+            Violations::Expected
+        } else {
+            Violations::PartOfExpected
+        }
+    }
+
+    /// Returns the reason for a ruling, in one sentence.
+    fn reason(&self, ruling: Ruling, gaps: &Gaps, share: Option<Share>) -> String {
+        let campaign = &self.campaign;
+        if let Some(what) = &campaign.unrepeatable {
+            return what.clone();
+        }
+        if let Some(why) = reason_of_gaps(gaps).filter(|_| ruling == Ruling::NotExercised) {
+            return why;
+        }
+        let mut why = match campaign.breaches.is_empty() {
+            true => campaign.reason_without_violation(share, self.guided.as_ref(), &gaps.never_happened),
+            false => campaign.reason_with_violations(share),
+        };
+        for found in &self.further {
+            why += &format!("; a further search found with seed {}: {}", found.seed, found.what);
+        }
+        if ruling == Ruling::SelfTestFailed || ruling == Ruling::Violated && self.policy == Policy::SelfTest {
+            why.insert_str(
+                0,
+                "the self-test failed: leaselab missed a deliberately broken run, so no verdict counts: ",
+            );
+        }
+        why
+    }
+}
+
+impl CampaignEvidence<'_> {
+    fn reason_with_violations(&self, share: Option<Share>) -> String {
         let found = self
             .breaches
             .iter()
@@ -137,14 +204,13 @@ impl CampaignEvidence<'_> {
                 Expected::Violated(_) => format!("expected {}, found {}: ", self.expected, unexpected.join(", ")),
                 Expected::Holds | Expected::HoldsWithinBound => String::new(),
             };
-            return (CampaignVerdict::Violated, Expectation::Unexpected, format!("{expected}{found}{advice}"));
+            return format!("{expected}{found}{advice}");
         }
         let missing = self.missing_violations();
         if !missing.is_empty() {
-            let why = format!("expected {} as well, found only: {found}{advice}", missing.join(", "));
-            return (CampaignVerdict::Violated, Expectation::Undecided, why);
+            return format!("expected {} as well, found only: {found}{advice}", missing.join(", "));
         }
-        (CampaignVerdict::Violated, Expectation::Expected, format!("found, as expected: {found}{advice}"))
+        format!("found, as expected: {found}{advice}")
     }
 
     /// Says what happened in a violation, and which other property its run had violated before. If the campaign has
@@ -190,25 +256,22 @@ impl CampaignEvidence<'_> {
         self.advice().map_or(String::new(), |advice| advice.words())
     }
 
-    /// Judges a campaign that has found no violation. Returns the verdict, whether it is the expected one, and the
-    /// reason in one sentence.
-    fn judge_without_violation(
+    fn reason_without_violation(
         &self,
         share: Option<Share>,
         guided: Option<&Guided>,
         not_exercised: &[String],
-    ) -> (CampaignVerdict, Expectation, String) {
+    ) -> String {
         let guided_runs = guided.map(|guided| counted(guided.runs, "guided run"));
         let confidence_words = share.map(|share| share.words()).or(guided_runs.clone()).unwrap_or_default();
         if let Extent::Cut(reason) = self.extent {
-            let why = match (self.counts.seeds, self.stopped) {
+            return match (self.counts.seeds, self.stopped) {
                 (0, Some((seed, at))) => format!("{reason} at {at} s of seed {seed}, no violation until then"),
                 (seeds, _) => {
                     let runs = guided_runs.unwrap_or_else(|| format!("{seeds} seeds"));
                     format!("{reason} after {runs}, none of them with a violation")
                 }
             };
-            return (CampaignVerdict::Undecided, Expectation::Undecided, why);
         }
         let seen = match self.extent {
             Extent::OneSeed => format!("no violation with seed {}", self.first_seed),
@@ -217,22 +280,15 @@ impl CampaignEvidence<'_> {
         };
         match (self.expected, self.extent) {
             // The campaign has looked for the expected violation. Other seeds might still show it.
-            (Expected::Violated(_), Extent::Complete | Extent::Part | Extent::Witnesses) => (
-                CampaignVerdict::Undecided,
-                Expectation::Undecided,
-                format!("expected {}, found {seen}", self.expected),
-            ),
+            (Expected::Violated(_), Extent::Complete | Extent::Part | Extent::Witnesses) => {
+                format!("expected {}, found {seen}", self.expected)
+            }
             _ if !not_exercised.is_empty() => {
-                let why = format!("{seen}, but this did not happen: {}", not_exercised.join(", "));
-                (CampaignVerdict::NotExercised, Expectation::Undecided, why)
+                format!("{seen}, but this did not happen: {}", not_exercised.join(", "))
             }
             // Only one seed was run, and not every seed need show the expected violation.
-            (Expected::Violated(_), _) => (
-                CampaignVerdict::Holds,
-                Expectation::Expected,
-                format!("{seen}; of some seed is expected: {}", self.expected),
-            ),
-            _ => (CampaignVerdict::Holds, Expectation::Expected, seen),
+            (Expected::Violated(_), _) => format!("{seen}; of some seed is expected: {}", self.expected),
+            _ => seen,
         }
     }
 

@@ -76,7 +76,7 @@ impl Contest<'_> {
             Reason::Lacks(words) => return Some(words.to_owned()),
             // The harm says more than that a limit on it was broken.
             Reason::More(Kind::BreaksLimits) => {
-                vec![Kind::Resets, Kind::Killed, Kind::DowntimeSeconds, Kind::BreaksLimits]
+                vec![Kind::Resets, Kind::Killed, Kind::FailedWrites, Kind::DowntimeSeconds, Kind::BreaksLimits]
             }
             Reason::More(kind) => vec![kind],
         };
@@ -104,10 +104,11 @@ impl Comparison {
     /// hosts wrote to a volume, never are. Nor is an io_timeout that is too short for the outage, if one of those is
     /// long enough, or a setting that has shown more split brain than another.
     ///
-    /// Two owners weigh most, then the scenario's limits, resets, kills, the advice, pauses and downtime. A difference
-    /// counts only if it is clear in [`super::pairs`]. In an incident, only a choice that keeps the leases can be the
-    /// best, and the advice weighs more than kills: a machine that multipath has paused is sometimes ended, with any
-    /// io_timeout.
+    /// Two owners weigh most, then the scenario's limits, resets, kills, the advice, pauses or failed writes, and
+    /// downtime. A difference counts only if it is clear in [`super::pairs`].
+    ///
+    /// In an incident, only a choice that keeps the leases can be the best, and the advice weighs more than kills: a
+    /// machine that multipath has paused is sometimes ended, with any io_timeout.
     pub(super) fn decide(&self) -> Decision {
         let (columns, things) = (&self.columns[..], self.things());
         let left = (0..columns.len()).filter(|index| self.may_win(&columns[*index])).collect::<Vec<_>>();
@@ -134,6 +135,7 @@ impl Comparison {
         contest.prefer_least(Kind::Paused);
         if self.has_volumes {
             contest.prefer_least(Kind::StillDown);
+            contest.prefer_least(Kind::FailedWrites);
         }
         contest.prefer_least(Kind::DowntimeSeconds);
         contest.prefer("does no more harm, and needs no fencing", |column| !column.needs_fencing);

@@ -17,7 +17,7 @@ use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A clear sum is at least the root of this many variances away from zero. Chance gets there in about 0.6 % of all
-/// cases, so in about 5 % at most for any of the eight kinds of harm.
+/// cases, so in about 5 % at most for any of the eight kinds of harm that a cluster can have.
 const VARIANCES: f64 = 7.5;
 /// A smaller difference of downtimes does not count, however regular it is. In seconds.
 const DOWNTIME_MIN: f64 = 1.0;
@@ -34,18 +34,20 @@ pub(super) enum Kind {
     Killed,
     LostLeases,
     Paused,
+    FailedWrites,
     StillDown,
     DowntimeSeconds,
 }
 
 impl Kind {
-    const ALL: [Kind; 8] = [
+    const ALL: [Kind; 9] = [
         Kind::TwoOwnersSeconds,
         Kind::BreaksLimits,
         Kind::Resets,
         Kind::Killed,
         Kind::LostLeases,
         Kind::Paused,
+        Kind::FailedWrites,
         Kind::StillDown,
         Kind::DowntimeSeconds,
     ];
@@ -60,6 +62,7 @@ impl Kind {
             Kind::Killed => is_zero(column.killed),
             Kind::LostLeases => is_zero(column.lost_leases),
             Kind::Paused => is_zero(column.paused),
+            Kind::FailedWrites => column.volumes_with_failed_writes.is_none_or(is_zero),
             Kind::StillDown => is_zero(column.still_down),
             Kind::DowntimeSeconds => column.downtime_median_seconds.is_none(),
         }
@@ -77,6 +80,7 @@ impl Kind {
             Kind::Killed => fewer("kills", things),
             Kind::LostLeases => fewer("loses", "leases"),
             Kind::Paused => fewer("pauses", "VMs"),
+            Kind::FailedWrites => fewer("has", "volumes with failed writes"),
             Kind::StillDown => fewer("leaves", "volumes out of use"),
             Kind::DowntimeSeconds => shorter("downtime"),
         }
@@ -92,6 +96,7 @@ impl Kind {
             Kind::Resets => of_cluster(run.resets),
             Kind::LostLeases => of_cluster(run.has_lost_leases.into()),
             Kind::Paused => of_cluster(run.paused),
+            Kind::FailedWrites => of_cluster(failing_volumes(run).len() as u64),
             Kind::Killed => {
                 let mut counts = BTreeMap::new();
                 for kill in run.details.kills.iter().filter(|kill| !matches!(kill.it, Protected::Volume(_))) {
@@ -113,6 +118,11 @@ impl Kind {
     fn unit(self) -> f64 {
         if matches!(self, Kind::TwoOwnersSeconds | Kind::DowntimeSeconds) { 1e6 } else { 1.0 }
     }
+}
+
+/// Returns the volumes to which a write failed. The number of writes would only show how often the simulator tries.
+pub(super) fn failing_volumes(run: &Harm) -> BTreeSet<Protected> {
+    run.details.failed_writes.iter().map(|writes| writes.it).filter(|it| matches!(it, Protected::Volume(_))).collect()
 }
 
 /// The differences of one harm, added up over the seeds.

@@ -51,8 +51,8 @@ impl Comparison {
             text += &format!(" \"Over\" means that runs ended before {end}.");
         }
         if self.broken_limits().is_some() {
-            text += " The scenario file limits downtime, or forbids killed VMs or reset hosts. The table counts the \
-                runs that break those limits.";
+            text += " The scenario file limits downtime, or forbids kills, resets or failed writes. The table counts \
+                the runs that break those limits.";
         }
         for sentence in self.terms() {
             text += &format!(" {sentence}");
@@ -88,6 +88,7 @@ impl Comparison {
         add("Hosts reset per run", count, Place::Chart, |column| Some(column.resets));
         add("Split brain per run", (1.0, 2, " s", 1.0), Place::Chart, |column| Some(column.two_owners_seconds));
         add("Volumes with two writers", count, Place::Chart, |column| column.volumes_written_twice);
+        add("Volumes with I/O errors", count, Place::Table, |column| column.volumes_with_failed_writes);
         let [median, worst, never] = if self.has_volumes {
             ["Median time out of use", "Out of use, worst 1 %", "Still out of use per run"]
         } else {

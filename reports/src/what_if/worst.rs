@@ -70,7 +70,7 @@ impl Comparison {
             let were = if harm.value * (self.runs as f64) < 1.5 { "was" } else { "were" };
             format!("{} {were} killed in {runs}", total(harm, thing))
         };
-        let harms: [(Measure, Words<'_>); 6] = [
+        let harms: [(Measure, Words<'_>); 7] = [
             (|column| column.volumes_written_twice, &|harm| {
                 format!("two hosts wrote to {} in {runs}", total(harm, "volume"))
             }),
@@ -82,6 +82,9 @@ impl Comparison {
             (|column| Some(column.never_joined), &|harm| format!("{} never joined in {runs}", total(harm, "host"))),
             (|column| Some(column.lost_leases), &|harm| {
                 format!("a host lost its leases in {} of {}", total(harm, "run"), self.runs)
+            }),
+            (|column| column.volumes_with_failed_writes, &|harm| {
+                format!("writes to {} failed in {runs}", total(harm, "volume"))
             }),
         ];
         harms.into_iter().find_map(|(measure, words)| self.most(measure, words))

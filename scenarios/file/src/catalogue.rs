@@ -32,6 +32,10 @@ pub(super) fn file_named(name: &str) -> Option<Scenario> {
     FILES.iter().find(|(known, _)| *known == name).map(|(name, text)| parse_file(name, text))
 }
 
+pub(super) fn has_file_named(name: &str) -> bool {
+    FILES.iter().any(|(known, _)| *known == name)
+}
+
 /// Whether there is a file with the name and the text of this scenario.
 pub(super) fn has_file_of(scenario: &Scenario) -> bool {
     // Reading a file may change its typography, so a text that differs is read before it counts as different.

@@ -17,7 +17,7 @@ const UNITS: [(u64, &[&str]); 6] = [
 
 /// The longest duration that a scenario may contain, in microseconds. The sum of a few durations then stays far below
 /// the end of a u64.
-const LONGEST: u64 = 1_000_000 * 1_000_000;
+pub(crate) const LONGEST: u64 = 1_000_000 * 1_000_000;
 
 /// The reason why a text is not a valid duration.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

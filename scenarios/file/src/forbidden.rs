@@ -4,6 +4,9 @@ use crate::reader::{BadScenario, Reader};
 use model::harm::{Kill, RunHarm};
 use model::setup::HostSet;
 
+/// The words of `never`.
+const KINDS: [&str; 4] = ["kill", "reset", "downtime", "failed-write"];
+
 #[doc(hidden)]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
@@ -12,6 +15,7 @@ pub struct Forbidden {
     /// The hosts to which `kill` does not apply.
     pub kills_allowed_on: HostSet,
     pub reset: bool,
+    pub failed_write: bool,
     /// For how long each VM, volume or lease may be down in one run. `None`: for any time.
     pub downtime_micros_max: Option<u64>,
 }
@@ -27,6 +31,7 @@ impl Forbidden {
         let is_too_long = |most| harm.total_downtimes().into_values().any(|(micros, _)| micros > most);
         self.first_kill(harm).is_some()
             || self.reset && !harm.resets.is_empty()
+            || self.failed_write && !harm.failed_writes.is_empty()
             || self.downtime_micros_max.is_some_and(is_too_long)
     }
 
@@ -36,8 +41,9 @@ impl Forbidden {
             match word.value.as_str() {
                 "kill" => forbidden.kill = true,
                 "reset" => forbidden.reset = true,
+                "failed-write" => forbidden.failed_write = true,
                 "downtime" => forbidden.downtime_micros_max = Some(0),
-                _ => return Err(table.unknown_word("never", &word, ["kill", "reset", "downtime"].into_iter())),
+                _ => return Err(table.unknown_word("never", &word, KINDS.into_iter())),
             }
         }
         let Some(most) = table.durations("max_downtime")? else { return Ok(forbidden) };

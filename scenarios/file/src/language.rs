@@ -3,18 +3,26 @@
 //! The reader of scenario files accepts only what is listed here, and docs/reference/scenario-format.md is generated
 //! from these rows. To add a key, add its row and read it. The reader takes the bounds and the default from the row,
 //! unless they depend on other keys. scenarios/tests/language.rs checks that it reads each key as the row states.
+//! The row also says where the key has an effect, and `unused.rs` names it in all other files.
 //!
 //! A *verb* is a value of `do` in an `[[event]]`. The faults have their rows in [`Fault`], and the timers of formulas in
 //! [`timers`]. All texts are Markdown.
 
-/// Builds rows. Each has its meaning as a comment, and then its key, its [`Kind`] and its [`Missing`].
+/// Builds rows. Each has its meaning as a comment, then its key, its [`Kind`], its [`Missing`] and its [`Usage`].
 macro_rules! rows {
-    ($( $(#[doc = $doc:literal])+ $key:literal: $kind:expr, $missing:expr; )*) => {
-        &[ $( Row { key: $key, kind: $kind, missing: $missing, meaning: concat!($($doc),+).trim_ascii() }, )* ]
+    ($( $(#[doc = $doc:literal])+ $key:literal: $kind:expr, $missing:expr, $usage:expr; )*) => {
+        &[ $( Row {
+            key: $key,
+            kind: $kind,
+            missing: $missing,
+            usage: $usage,
+            meaning: concat!($($doc),+).trim_ascii(),
+        }, )* ]
     };
 }
 
 mod tables;
+pub(crate) mod usage;
 mod verbs;
 
 use crate::durations::parse_duration;
@@ -23,6 +31,8 @@ pub use crate::formula::timers;
 use crate::random::Range;
 use std::sync::LazyLock;
 pub use tables::SECTIONS;
+use usage::{Need, RUNS};
+pub use usage::{Role, Usage};
 pub use verbs::{Group, HostKey, Verb, verbs};
 
 /// The upper end of a number that has none, or whose upper end depends on other keys.
@@ -38,6 +48,7 @@ pub struct Row {
     pub key: &'static str,
     pub kind: Kind,
     pub missing: Missing,
+    pub usage: Usage,
     /// What the key means, in sentences.
     pub meaning: &'static str,
 }
@@ -164,15 +175,20 @@ pub fn keys() -> Vec<Key> {
         }
     }
     for fault in Fault::ALL {
-        let missing = Missing::Means("the fault does not happen");
-        add("faults", None, Row { key: fault.id(), kind: Kind::Table(FAULT), missing, meaning: fault.words() });
+        add("faults", None, row_of_fault(*fault));
     }
     for verb in verbs() {
-        let row = Row { key: "do", kind: Kind::Text("a verb"), missing: Missing::Required, meaning: verb.meaning };
+        let row = Row { meaning: verb.meaning, ..*row("event", None, "do") };
         add("event", Some(verb.name), row);
         verb.rows().for_each(|row| add("event", Some(verb.name), *row));
     }
     keys
+}
+
+/// Returns the row of a fault's table, which is a key of `[faults]`.
+pub(crate) fn row_of_fault(fault: Fault) -> Row {
+    let (missing, usage) = (Missing::Means("the fault does not happen"), usage::fault(RUNS).needs(Need::JudgedFault));
+    Row { key: fault.id(), kind: Kind::Table(FAULT), missing, usage, meaning: fault.words() }
 }
 
 /// Each row of the sections with the path of its table, sorted by key and path. The first of several such rows counts.
@@ -190,8 +206,11 @@ static ROWS: LazyLock<Vec<(&str, &Row)>> = LazyLock::new(|| {
 
 /// Returns the row of a key in the table with this path, or else in the verb of an event. Panics if there is none.
 pub(crate) fn row(table: &str, verb: Option<&Verb>, key: &str) -> &'static Row {
+    find_row(table, verb, key).unwrap_or_else(|| panic!("[{table}] {key} has no row in scenarios/file/src/language/"))
+}
+
+pub(crate) fn find_row(table: &str, verb: Option<&Verb>, key: &str) -> Option<&'static Row> {
     let of_table = ROWS.binary_search_by(|(path, row)| row.key.cmp(key).then_with(|| (*path).cmp(table)));
     let of_verb = || verb.and_then(|verb| verb.rows().chain(verb.tolerated()).find(|row| row.key == key));
-    let row = of_table.ok().map(|index| ROWS[index].1).or_else(of_verb);
-    row.unwrap_or_else(|| panic!("[{table}] {key} has no row in scenarios/file/src/language/"))
+    of_table.ok().map(|index| ROWS[index].1).or_else(of_verb)
 }

@@ -2,8 +2,9 @@
 //! so they are checked like the values of any file.
 //!
 //! A *setting* is a key of the hosts, the lockspaces, the volume groups or the machines' manager, or multipath's
-//! `no_path_retry`, a mount option of NFS, or `reconnect`.
+//! `no_path_retry`, a mount option of NFS, `reconnect`, or `outage_delay`.
 
+pub mod delay;
 mod lvm;
 mod storage;
 mod times;
@@ -177,6 +178,10 @@ impl Scenario {
     }
 
     fn changed(&self, settings: &Settings, purpose: Purpose) -> Result<Scenario, String> {
+        if let (others, Some(micros)) = delay::split(settings)? {
+            let changed = if others.0.is_empty() { self } else { &self.changed(&others, purpose)? };
+            return delay::apply(changed, micros);
+        }
         let mut file = self.table()?;
         let known = [&OF_HOSTS[..], &OF_LOCKSPACES].concat().join(", ");
         for (name, text) in &settings.0 {

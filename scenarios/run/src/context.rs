@@ -132,6 +132,8 @@ pub struct Context<'a, A> {
     pub(crate) draws: Draws,
     /// How often each fault has happened.
     pub(crate) fired: Fired,
+    /// The part of `fired` that the script has caused.
+    pub(crate) scripted: Fired,
     /// The scheduled ends of lasting faults.
     pub(crate) undos: Vec<(Entry, Undo)>,
     pub(crate) disturbances: Disturbances,
@@ -175,6 +177,7 @@ impl<'a, A: Actors> Context<'a, A> {
             steering: None,
             draws: Draws::default(),
             fired: Fired::NONE,
+            scripted: Fired::NONE,
             undos: Vec::new(),
             disturbances: Disturbances::default(),
             on_its_way: Vec::new(),

@@ -4,6 +4,7 @@
 use lease_core::api::EngineEvent;
 use model::setup::Host;
 use model::{Event, Instant};
+use scenario_file::moments::is_repair;
 use scenario_file::scenario::Command;
 use scenario_file::vms::VmCommand;
 use std::collections::BTreeMap;
@@ -13,7 +14,9 @@ use std::collections::BTreeMap;
 pub(crate) struct Disturbances {
     /// When the overtime began. `None`: the run has had none.
     pub(super) began: Option<Instant>,
-    /// When each lasting fault so far ends. Random faults count only if the scenario limits harm.
+    /// Whether this is the copy of a run that [tries the overtime out](crate::outlook).
+    pub(super) is_trial: bool,
+    /// When the latest fault began, and when each fault ends that lasted then.
     pub(super) ends: Vec<Instant>,
     /// The events of the script that were scheduled, and for when.
     pub(super) scheduled: Vec<(u16, Instant)>,
@@ -32,6 +35,7 @@ impl Disturbances {
 
     /// Notes a random fault of this length, in microseconds.
     pub(super) fn note_fault(&mut self, at: Instant, lasts: u64) {
+        self.ends.retain(|end| *end > at);
         self.ends.extend([at, at.after_micros(lasts)]);
     }
 
@@ -75,12 +79,6 @@ pub(super) fn is_disturbance(event: &Event) -> bool {
             | Event::CpusStop { .. }
             | Event::Engine { event: Joined { .. } | Killing { .. } | Left { .. }, .. }
     )
-}
-
-/// Whether a command only ends a fault. Disturbances has no other commands of the script.
-pub(super) fn is_repair(command: &Command) -> bool {
-    use Command::{Mend, PowerOn, Resume, StartDaemon, Vm};
-    matches!(command, Mend | PowerOn | Resume(_) | StartDaemon | Vm(VmCommand::SwitchOn | VmCommand::Resume(_)))
 }
 
 /// Whether a command is a fault that does not end by itself, unless its event has a length.

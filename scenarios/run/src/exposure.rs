@@ -5,6 +5,7 @@ use lease_core::api::Request;
 use model::holders::Holders;
 use model::setup::Host;
 use model::{Action, Event};
+use scenario_file::faults::Fired;
 use sim_disk::Ending;
 use std::collections::BTreeMap;
 
@@ -18,12 +19,23 @@ pub(crate) struct Exposure {
     of_events: BTreeMap<u16, bool>,
     /// Whether `[limits]` has kept a fault from happening.
     pub(super) is_limited: bool,
+    /// The timed random faults that have happened while one of their `hosts` was a holder.
+    pub(super) aimed: Fired,
+    /// Whether the manager has used power management.
+    pub(crate) has_fenced: bool,
 }
 
 impl Exposure {
     /// Begins to follow a run in which an I/O without a fault takes up to so many microseconds.
     pub(super) fn new(latency: u64) -> Exposure {
-        Exposure { slow: 2 * latency, has_hit: None, of_events: BTreeMap::new(), is_limited: false }
+        Exposure {
+            slow: 2 * latency,
+            has_hit: None,
+            of_events: BTreeMap::new(),
+            is_limited: false,
+            aimed: Fired::NONE,
+            has_fenced: false,
+        }
     }
 
     pub(super) fn has_hit_holder(&self) -> bool {

@@ -2,7 +2,7 @@
 //! whether a person has stopped a VM.
 
 use crate::actors::Simulation;
-use model::harm::{Downtime, HarmMeter, Kill, Killer};
+use model::harm::{Downtime, FailedWrites, HarmMeter, Kill, Killer};
 use model::history::{Property, Symptom, Violation};
 use model::holders::Protected;
 use model::setup::Host;
@@ -20,7 +20,7 @@ pub(crate) fn audit(cx: &mut Simulation<'_>, is_last: bool) {
         return;
     }
     let audit = Audit { forbidden, meter: &cx.run_sink.meter, setup: &cx.case.setup, now: cx.now };
-    let found = audit.reset().or_else(|| audit.kill()).or_else(|| audit.downtime());
+    let found = audit.reset().or_else(|| audit.kill()).or_else(|| audit.failed_write()).or_else(|| audit.downtime());
     if let Some(violation) = found.or_else(|| if is_last { audit.never_in_use() } else { None }) {
         cx.report(violation);
     }
@@ -57,10 +57,18 @@ impl Audit<'_> {
         Some(Violation::new(Symptom::ForbiddenKill, at, &[host], what).about(it))
     }
 
+    fn failed_write(&self) -> Option<Violation> {
+        let first = self.meter.harm().failed_writes.first();
+        let &FailedWrites { at, it, host, .. } = first.filter(|_| self.forbidden.failed_write)?;
+        let (name, label) = (it.name(self.setup), self.setup.label(host));
+        let what = format!("{name} got an I/O error on {label}, and the scenario allows no failed write");
+        Some(Violation::new(Symptom::ForbiddenFailedWrite, at, &[host], what).about(it))
+    }
+
     fn downtime(&self) -> Option<Violation> {
         let most = self.forbidden.downtime_micros_max?;
-        let Downtime { it, host, .. } = self.meter.down_longer_than(most, self.now)?;
-        let name = it.name(self.setup);
+        let Downtime { it, host, is_start, .. } = self.meter.down_longer_than(most, self.now)?;
+        let name = it.name(self.setup) + if is_start { " was told to start, but" } else { "" };
         let what = match most {
             0 => format!("{name} was down, and the scenario allows no downtime"),
             _ => format!("{name} had been down for more than the {} s that the scenario allows", most as f64 / 1e6),

@@ -54,13 +54,14 @@ fn schedule_next(cx: &mut Simulation<'_>, entry: Entry, fault: Fault) {
 pub(crate) fn inject(cx: &mut Simulation<'_>, entry: Entry, fault: Fault) {
     let Some(planned) = cx.faults.get(fault) else { return };
     let lasts = cx.draw_pause(|dice| &mut dice.faults, planned.lasts);
+    if cx.run_sink.meter.holders().all().any(|holder| planned.hosts.contains(holder.host)) {
+        cx.run_sink.exposure.aimed.count(fault);
+    }
     if let Some(host) = draw_victim(cx, planned)
         && inject_into(cx, fault, host, lasts).is_ok()
     {
         cx.fired.count(fault);
-        if cx.case.scenario.limits_harm() {
-            cx.disturbances.note_fault(cx.now, lasts);
-        }
+        cx.disturbances.note_fault(cx.now, lasts);
     }
     schedule_next(cx, entry, fault);
 }

@@ -75,6 +75,8 @@ pub(crate) struct IoPlan {
     /// The index of the next step.
     next: u8,
     count: u8,
+    /// The fault that counts as fired when the next step has taken effect.
+    uncounted: Option<Fault>,
 }
 
 /// One step of an I/O.
@@ -109,13 +111,15 @@ struct Steps {
     steps: [(Instant, Step); 4],
     /// How many of `steps` are in use.
     count: u8,
+    /// The fault that they carry out.
+    fault: Option<Fault>,
 }
 
 impl Steps {
     /// Returns an empty list. `Vanish` only fills the unused places.
     #[inline(always)]
     fn new() -> Steps {
-        Steps { steps: [(Instant::START, Step::Vanish); 4], count: 0 }
+        Steps { steps: [(Instant::START, Step::Vanish); 4], count: 0, fault: None }
     }
 
     #[inline(always)]
@@ -153,11 +157,40 @@ pub(crate) fn on_io_issued(
     };
     // `false`: a new I/O is no ghost.
     match steps {
-        Some(steps) => plan_io(cx, host, disk, io, write, false, steps.as_slice()),
+        Some(steps) => {
+            plan_io(cx, host, disk, io, write, false, steps.as_slice());
+            note_fault(cx, disk, io, &steps);
+        }
         None => {
             let steps = healthy_steps(cx, write);
             plan_io(cx, host, disk, io, write, false, steps.as_slice());
         }
+    }
+}
+
+/// Counts the fault of an I/O that was just planned. A fault of the data counts only when they move, because a path, a
+/// crash or `[limits]` may still prevent that.
+fn note_fault(cx: &mut Context<'_, impl HasIos>, disk: DiskId, io: IoId, steps: &Steps) {
+    use Fault::{GhostLands, Misdirect, Rot, SplitRead, StaleRead, Torn, TornInside};
+    match steps.fault {
+        Some(Torn | TornInside | Rot | Misdirect | StaleRead | SplitRead | GhostLands) => {
+            let ios = cx.actors.ios_mut();
+            let index = ios.index[usize::from(disk.0)][usize::from(io.0)].expect("the I/O has a plan");
+            ios.plans[index as usize].uncounted = steps.fault;
+        }
+        Some(fault) => cx.fired.count(fault),
+        None => {}
+    }
+}
+
+/// Whether a step that was just carried out has moved the data as planned. A part must leave the rest to move.
+fn has_moved_data(cx: &Context<'_, impl HasIos>, disk: DiskId, io: IoId, step: Step) -> bool {
+    match step {
+        Step::Land(Landing::Torn { .. } | Landing::TornTail { .. }) | Step::Sample(Sampling::Sectors { .. }) => {
+            cx.world.disk(disk).io(io).is_ok_and(|io| !io.is_untouched() && !io.is_whole())
+        }
+        Step::Land(_) | Step::Sample(_) => true,
+        Step::End(_) | Step::Vanish => false,
     }
 }
 
@@ -183,13 +216,14 @@ fn plan_io(
             steps: Steps::new().steps,
             next: 0,
             count: 0,
+            uncounted: None,
         });
         ios.plans.len() as u32 - 1
     });
     // A plan is large, so only the fields in use are written.
     let plan = &mut ios.plans[index as usize];
     (plan.disk, plan.io, plan.host, plan.write, plan.ghost) = (disk, io, host, write, ghost);
-    (plan.next, plan.count) = (0, steps.len() as u8);
+    (plan.next, plan.count, plan.uncounted) = (0, steps.len() as u8, None);
     plan.steps[..steps.len()].copy_from_slice(steps);
     // Note under which index the plan of this I/O can be found.
     let table = &mut cx.actors.ios_mut().index[usize::from(disk.0)];
@@ -245,14 +279,13 @@ fn chosen_fault(
     if let Some(Strike { fault, planned }) = cx.steering.as_mut()?.on_io(cx.case, occasion)
         && let Some(steps) = steps_of_fault(cx, fault, planned, host, (disk, io), write, sectors)
     {
-        cx.fired.count(fault);
         return Some(steps);
     }
     random_fault(cx, host, disk, io, write, sectors)
 }
 
-/// Draws for each enabled fault in turn whether it happens to this I/O. Counts the first one that does and can, and
-/// returns the steps of the I/O. `None`: no fault happens.
+/// Draws for each enabled fault in turn whether it happens to this I/O. Returns the steps of the I/O with the
+/// first one that does and can. `None`: no fault happens.
 fn random_fault(
     cx: &mut Context<'_, impl HasIos>,
     host: Host,
@@ -267,7 +300,6 @@ fn random_fault(
             && cx.dice.fates.one_in(planned.rate)
             && let Some(steps) = steps_of_fault(cx, fault, planned, host, (disk, io), write, sectors)
         {
-            cx.fired.count(fault);
             return Some(steps);
         }
     }
@@ -293,7 +325,7 @@ fn steps_of_fault(
     let late = cx.now.after_micros(lasts.max(latency));
     let land = |landing| Step::Land(landing);
     let done = Step::End(Ending::Done);
-    Some(match fault {
+    let steps = match fault {
         Fault::SlowIo => steps_within(cx, write, lasts, lasts),
         Fault::NearTimeout => {
             let members = &cx.case.setup.hosts[usize::from(host.0)].memberships;
@@ -369,7 +401,8 @@ fn steps_of_fault(
             Steps::new().then(soon, land(Landing::Misdirected { start })).then(soon.after_micros(latency), done)
         }
         _ => return None,
-    })
+    };
+    Some(Steps { fault: Some(fault), ..steps })
 }
 
 fn is_compare_and_write(cx: &Context<'_, impl HasIos>, disk: DiskId, io: IoId) -> bool {
@@ -468,7 +501,7 @@ fn scripted_outcome(
         IoOutcome::Struck(fault) => {
             let planned = PlannedFault { rate: 1, lasts: fault.usual_length(), hosts: HostSet::ALL };
             let steps = steps_of_fault(cx, fault, planned, host, (disk, io), write, sectors)?;
-            cx.fired.count(fault);
+            cx.scripted.count(fault);
             cx.happened[usize::from(rule.event)] = true;
             Some(steps)
         }
@@ -482,7 +515,7 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasIos>, entry: Entry, index: u32) 
     let (disk, io, write) = (plan.disk, plan.io, plan.write);
     let (_, mut step) = plan.steps[usize::from(plan.next)];
     let mut last = plan.next + 1 == plan.count;
-    let host = plan.host;
+    let (host, uncounted) = (plan.host, plan.uncounted);
     // The state of the path does not affect a ghost.
     if !plan.ghost {
         match cx.world.disk(disk).io(io).map(|io| cx.world.disk(disk).path_of(io)) {
@@ -506,6 +539,12 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasIos>, entry: Entry, index: u32) 
         Step::End(ending) => Action::Complete { disk, io, ending },
         Step::Vanish => Action::Vanish { disk, io },
     });
+    if let Some(fault) = uncounted
+        && result.is_ok()
+        && has_moved_data(cx, disk, io, step)
+    {
+        cx.fired.count(fault);
+    }
     match result {
         Ok(()) if last => free_plan(cx, index),
         Ok(()) => {
@@ -513,6 +552,7 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasIos>, entry: Entry, index: u32) 
             let plan = &mut cx.actors.ios_mut().plans[index as usize];
             if plan.entry == Some(entry) {
                 plan.next += 1;
+                plan.uncounted = None;
                 let at = plan.steps[usize::from(plan.next)].0;
                 cx.schedule(entry, at);
             }
@@ -557,7 +597,7 @@ fn continue_without_fault(cx: &mut Context<'_, impl HasIos>, index: u32, entry: 
         steps_at(cx, write, 0, usual)
     };
     let plan = &mut cx.actors.ios_mut().plans[index as usize];
-    (plan.steps, plan.count, plan.next) = (steps.steps, steps.count, 0);
+    (plan.steps, plan.count, plan.next, plan.uncounted) = (steps.steps, steps.count, 0, None);
     let at = plan.steps[0].0;
     cx.schedule(entry, at);
 }
@@ -625,12 +665,11 @@ pub(crate) fn on_ghost(cx: &mut Context<'_, impl HasIos>, disk: DiskId, io: IoId
     let lands = planned.filter(|planned| cx.dice.ghosts.one_in(planned.rate));
     let steps = match lands {
         Some(planned) => {
-            cx.fired.count(Fault::GhostLands);
             let low = cx.now.after_micros(planned.lasts.low);
             let high = cx.now.after_micros(planned.lasts.high).min(latest).max(cx.now);
             let range = Range { low: low.min(high).0, high: high.0 };
             let at = Instant(cx.dice.ghosts.within_or_at_an_end(range));
-            Steps::new().then(at, Step::Land(Landing::Whole))
+            Steps { fault: Some(Fault::GhostLands), ..Steps::new().then(at, Step::Land(Landing::Whole)) }
         }
         None => {
             let pause = cx.dice.ghosts.within(Range::millis(0, 2_000));
@@ -638,6 +677,7 @@ pub(crate) fn on_ghost(cx: &mut Context<'_, impl HasIos>, disk: DiskId, io: IoId
         }
     };
     plan_io(cx, host, disk, io, write, true, steps.as_slice());
+    note_fault(cx, disk, io, &steps);
 }
 
 /// Draws whether the fault `torn-neighbours` happens to this ghost write. If so, counts the fault, overwrites the

@@ -12,13 +12,14 @@ use std::fmt;
 
 /// The symptoms that only the *audits* find. These are checks of the simulator, which see what no action of the world
 /// shows: the commands of LVM, the orders of the manager, and which stops are harm.
-pub const AUDITED: [Symptom; 6] = [
+pub const AUDITED: [Symptom; 7] = [
     Symptom::CommandBreaksRule,
     Symptom::ManagerActsWithoutNeed,
     Symptom::ForbiddenReset,
     Symptom::ForbiddenKill,
     Symptom::ForbiddenDowntime,
     Symptom::NeverInUse,
+    Symptom::ForbiddenFailedWrite,
 ];
 
 // `Verdict` can get no new field. So the message of an assertion outside the daemons begins with one of these tags.

@@ -1,16 +1,19 @@
 //! Decides when a run ends. If its scenario limits harm, it must not end while such harm is on its way. So it stays the
 //! same up to its duration, and then has *overtime*: it goes on without new faults, until the cluster is calm or a
-//! bound is reached.
+//! bound is reached. Any other run of a user has overtime if its [outlook](crate::outlook) is bad.
 //!
 //! A cluster is *calm* if it has had no disturbance for as long as its slowest timer needs to act on one. This rule needs
 //! no knowledge of which harm follows from which fault, so it also covers a new kind of fault.
 
 use crate::actors::Simulation;
 use crate::case::Case;
-use crate::disturbances::{Disturbances, is_repair};
+use crate::disturbances::Disturbances;
+use crate::outlook;
 use crate::report::OnItsWay;
+use crate::steps::QueuedStep;
 use model::Instant;
 use scenario_file::faults::{PerFault, Trigger};
+use scenario_file::moments::is_repair;
 use scenario_file::scenario::Scenario;
 use scenario_file::scenario::extras_of;
 
@@ -29,19 +32,27 @@ pub(super) fn next_look(cx: &mut Simulation<'_>) -> Option<Instant> {
     let duration = cx.disturbances.began.unwrap_or(cx.now);
     let timers = Timers::of(cx.case);
     let awaited = duration.after_micros(duration.0.saturating_mul(DURATIONS).max(timers.of_all));
-    let (calm_at, still_down) = (time_of_calm(cx, &timers, duration, awaited), undecided_downtimes(cx));
+    let (calm_at, mut still_down) = (time_of_calm(cx, &timers, duration, awaited), undecided_downtimes(cx));
+    let is_bound_to_go_on = scenario.limits_harm() || cx.disturbances.is_overtime();
+    let may_go_on = is_bound_to_go_on || outlook::is_wanted(cx);
+    if may_go_on {
+        still_down.extend(outlook::undecided_returns(cx));
+    }
     let is_open = calm_at > cx.now || !still_down.is_empty();
     let bound = awaited.after_micros(2 * timers.of_all);
-    if is_open && scenario.limits_harm() && cx.now < bound {
-        if !cx.disturbances.is_overtime() {
-            cx.disturbances.began = Some(duration);
-            end_random_faults(cx);
+    if is_open && may_go_on && cx.now < bound {
+        let next = if still_down.is_empty() { calm_at } else { cx.now.after_micros(LOOK) }.min(bound);
+        match if is_bound_to_go_on { Trial::GoOn } else { try_out(cx, next) } {
+            Trial::GoOn => {
+                begin(cx);
+                return Some(next);
+            }
+            Trial::End { undecided } => still_down = undecided,
         }
-        return Some(if still_down.is_empty() { calm_at } else { cx.now.after_micros(LOOK) }.min(bound));
     }
     cx.on_its_way = still_down;
     if extras_of(scenario).forbidden.downtime_micros_max.is_some() {
-        cx.on_its_way.extend(cx.run_sink.starting.iter().copied().map(OnItsWay::Start));
+        cx.on_its_way.extend(cx.run_sink.not_started().map(OnItsWay::Start));
     }
     for (event, at) in &cx.disturbances.scheduled {
         if *at > duration && !is_repair(&scenario.script[usize::from(*event)].command) {
@@ -63,6 +74,35 @@ pub(super) fn next_look(cx: &mut Simulation<'_>) -> Option<Instant> {
         }
     }
     None
+}
+
+/// Begins the overtime, unless it has begun.
+fn begin(cx: &mut Simulation<'_>) {
+    if !cx.disturbances.is_overtime() {
+        cx.disturbances.began = Some(cx.now);
+        end_random_faults(cx);
+    }
+}
+
+/// What a run must do after a copy has tried its overtime out.
+enum Trial {
+    GoOn,
+    End { undecided: Vec<OnItsWay> },
+}
+
+/// Lets a copy of the run have overtime, whose first look is at `next`.
+fn try_out(cx: &Simulation<'_>, next: Instant) -> Trial {
+    // A real program cannot be copied, so its run goes on if anything is amiss.
+    if cx.case.scenario.external.is_some() {
+        let is_amiss = is_failing(cx) || !cx.disturbances.unrepaired.is_empty();
+        return if is_amiss { Trial::GoOn } else { Trial::End { undecided: outlook::undecided_returns(cx) } };
+    }
+    let mut copy = cx.clone();
+    (copy.disturbances.is_trial, copy.actors.past_violations) = (true, true);
+    begin(&mut copy);
+    copy.schedule_once(QueuedStep::Heal, next);
+    copy.run_until(cx.actions + outlook::ACTIONS_MAX);
+    if outlook::has_news(cx, &copy) { Trial::GoOn } else { Trial::End { undecided: outlook::undecided_returns(&copy) } }
 }
 
 /// Lets no more faults begin at random. Those that have begun end at their time.

@@ -5,6 +5,7 @@ use model::excuse::Excused;
 use model::harm::RunHarm;
 use model::history::Property;
 use model::holders::Protected;
+use scenario_file::faults::Fired;
 
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -19,6 +20,12 @@ pub struct RunReport {
     pub has_hit_holder: bool,
     /// The faults of the script, by their index, that have hit no such host. A cut must also hit its storage.
     pub missed_events: Vec<u16>,
+    /// The part of the outcome's `fired` that the script has caused.
+    pub scripted: Fired,
+    /// How often each timed random fault was due while one of its `hosts` held a lease or ran a VM.
+    pub aimed: Fired,
+    /// Whether the manager has used power management before the recovery phase.
+    pub has_fenced: bool,
     /// Whether `[limits]` has kept a fault from happening.
     pub is_limited: bool,
     /// The VMs, or the volumes, or else the leases, that no host has ever had.
@@ -41,6 +48,8 @@ pub enum OnItsWay {
     Start(Protected),
     /// This was down, and had not yet reached the scenario's limit.
     Downtime(Protected),
+    /// This was down, and its `restart_within` or `active_within` was not decided.
+    Return(Protected),
     /// The cluster was not calm.
     Consequences,
 }
@@ -54,6 +63,9 @@ impl RunReport {
             excused,
             has_hit_holder: false,
             missed_events: Vec::new(),
+            scripted: Fired::NONE,
+            aimed: Fired::NONE,
+            has_fenced: false,
             is_limited: false,
             unused: Vec::new(),
             on_its_way: Vec::new(),

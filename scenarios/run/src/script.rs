@@ -11,7 +11,6 @@ use crate::{disturbances, formatting, hosts, injection, lvm};
 use lease_core::api::{DiskId, Request};
 use lease_core::format::Name;
 use model::action::Part;
-use model::holders::Protected;
 use model::setup::{Host, LockspaceIx, Process, ResourceIx};
 use model::{Action, Illegal, Instant};
 use scenario_file::commands::{AdminCommand, ClientCommand};
@@ -45,7 +44,7 @@ pub(crate) fn step(cx: &mut Simulation<'_>, entry: Entry, index: u16) {
     if cx.phase == Phase::Liveness && event.anchor != Anchor::Start {
         return cx.queue.remove(entry);
     }
-    if cx.disturbances.is_overtime() && !disturbances::is_repair(&event.command) {
+    if cx.disturbances.is_overtime() && !scenario_file::moments::is_repair(&event.command) {
         return cx.queue.remove(entry);
     }
     if let (Some(host), Some(lockspace)) = (event.host, lockspace_of_acquire(cx, &event.command))
@@ -108,7 +107,7 @@ fn lockspace_of_acquire(cx: &Simulation<'_>, command: &Command) -> Option<Name> 
 fn run_and_count(cx: &mut Simulation<'_>, index: u16, host: Host) -> Result<(), Illegal> {
     let event = &cx.case.scenario.script[usize::from(index)];
     let actions_before = cx.actions;
-    note_start_or_stop(cx, &event.command);
+    cx.run_sink.note_order(cx.now, &event.command, host);
     let hits_holder = hits_holder(cx, &event.command, host);
     let result = carry_out(cx, index, event, host);
     if let (Ok(()), Some(hits_holder)) = (&result, hits_holder) {
@@ -120,6 +119,7 @@ fn run_and_count(cx: &mut Simulation<'_>, index: u16, host: Host) -> Result<(), 
     }
     if let (Ok(()), Some(fault)) = (&result, event.command.fault()) {
         cx.fired.count(fault);
+        cx.scripted.count(fault);
     }
     // The world may have refused all actions, so the event counts only if there was one. The commands listed here
     // need no action, because they affect later ones. A cut and its end need none while the host reconnects.
@@ -138,21 +138,6 @@ fn run_and_count(cx: &mut Simulation<'_>, index: u16, host: Host) -> Result<(), 
         cx.happened[usize::from(index)] = true;
     }
     result
-}
-
-fn note_start_or_stop(cx: &mut Simulation<'_>, command: &Command) {
-    use VmCommand::{Resume, Run, ShutDown, Sleep, Start, Suspend};
-    let (it, is_start) = match *command {
-        Command::Vm(Start(vm) | Run(vm) | Resume(vm)) => (Protected::Machine(Process(vm)), true),
-        Command::Vm(ShutDown(vm) | Suspend(vm) | Sleep(vm)) => (Protected::Machine(Process(vm)), false),
-        Command::Lvm(LvmOrder::Run(verb, lock)) => (Protected::Volume(ResourceIx(lock)), verb.activates()),
-        _ => return,
-    };
-    if is_start && cx.run_sink.meter.holders().of(it).is_empty() {
-        cx.run_sink.starting.insert(it);
-    } else {
-        cx.run_sink.starting.remove(&it);
-    }
 }
 
 /// Whether a command would now hit a host with a VM or a lease. `None`: it is no failure of a host or of its paths.

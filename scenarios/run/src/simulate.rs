@@ -15,6 +15,7 @@ use crate::actors::{AllActors, Simulation};
 use crate::case::Case;
 use crate::clients::{admins, processes};
 use crate::context::Context;
+use crate::disk_effects::fault_without_effect;
 use crate::guided::situation::Situation;
 use crate::machines::schedule;
 use crate::management::{network, pool};
@@ -82,6 +83,10 @@ impl<'a> Simulation<'a> {
         hosted::begin(&mut simulation);
         let duration = simulation.dice.script.within(case.scenario.run.duration);
         simulation.schedule_once(QueuedStep::Heal, Instant(duration));
+        if let Some(fault) = fault_without_effect(case) {
+            let what = format!("the fault {} has no effect on the simulated disk", fault.id());
+            simulation.verdict = Some(Verdict::of_panic_in_simulator(Instant::START, &what));
+        }
         simulation
     }
 
@@ -94,6 +99,11 @@ impl<'a> Simulation<'a> {
         let mut copy = self.clone();
         copy.add_branch(branch);
         copy
+    }
+
+    /// Whether the run goes on only because a copy has shown what it will meet.
+    pub fn is_foreseen(&self) -> bool {
+        self.disturbances.is_overtime() && !self.case.scenario.limits_harm()
     }
 
     pub fn has_entry_before(&self, time: Instant) -> bool {
@@ -172,6 +182,9 @@ impl<'a> Simulation<'a> {
             excused: self.world.history().excused().clone(),
             has_hit_holder: self.run_sink.exposure.has_hit_holder(),
             missed_events: self.run_sink.exposure.missed_events(),
+            scripted: self.scripted,
+            aimed: self.run_sink.exposure.aimed,
+            has_fenced: self.run_sink.exposure.has_fenced,
             is_limited: self.run_sink.exposure.is_limited,
             unused: self.run_sink.unused(),
             on_its_way: std::mem::take(&mut self.on_its_way),
@@ -262,6 +275,7 @@ fn perform(cx: &mut Simulation<'_>, entry: Entry, what: QueuedStep) {
                 if cx.verdict.is_none() {
                     match overtime::next_look(cx) {
                         Some(at) => _ = cx.schedule_once(QueuedStep::Heal, at),
+                        None if cx.disturbances.is_trial => cx.verdict = Some(Verdict::Holds),
                         None => liveness::heal(cx),
                     }
                 }

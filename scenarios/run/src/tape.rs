@@ -3,6 +3,8 @@
 //! The actors cannot react during a step, so the sink keeps these as *news* for them. It also computes the digest, and
 //! measures the losses.
 
+mod orders;
+
 use crate::case::Case;
 use crate::digest::Digest;
 use crate::disturbances::is_disturbance;
@@ -11,12 +13,12 @@ use crate::guided::situation::Situation;
 use crate::losses::Losses;
 use lease_core::api::{Coverage, DiskId, EngineEvent};
 use model::harm::HarmMeter;
-use model::holders::{Protected, Step};
+use model::holders::{Holders, Protected};
 use model::setup::{Host, Process, Setup};
 use model::{Event, Instant, Notice, Remark, Sink};
+use orders::Orders;
 use scenario_file::scenario::Moment;
 use sim_disk::IoId;
-use std::collections::BTreeSet;
 
 /// An event or notice to which the simulator reacts.
 #[derive(Clone, Copy)]
@@ -49,6 +51,12 @@ pub(super) const fn moment_of(event: &EngineEvent) -> Option<Moment> {
         EngineEvent::Left { .. } => Moment::Left,
         _ => return None,
     })
+}
+
+/// Whether two hosts have a thing that they do not share. A host may keep a volume to which it cannot write.
+pub(crate) fn is_split(holders: &Holders, it: Protected) -> bool {
+    let writers = holders.of(it).iter().filter(|holder| !holder.is_hindered);
+    holders.is_contested(it) && (!matches!(it, Protected::Volume(_)) || writers.count() > 1)
 }
 
 /// The sink of a run's caller, if it has one.
@@ -87,8 +95,9 @@ pub struct RunSink<'a> {
     pub(super) exposure: Exposure,
     /// The time of the last event that [`is_disturbance`].
     pub(super) disturbed_at: Instant,
-    /// What the script has told to start, and has not started yet. After a planned stop, that is no downtime.
-    pub(super) starting: BTreeSet<Protected>,
+    pub(super) orders: Orders,
+    /// How many changes of holders have left a thing that [`is_split`].
+    pub(super) contests: u64,
     pub(super) losses: Losses,
     /// How often the engines have reached each coverage mark.
     pub(super) coverage: [u64; Coverage::ALL.len()],
@@ -113,7 +122,8 @@ impl<'a> RunSink<'a> {
             meter: case.harm_meter(),
             exposure: Exposure::new(case.scenario.latency.high),
             disturbed_at: Instant::START,
-            starting: BTreeSet::new(),
+            orders: Orders::default(),
+            contests: 0,
             losses: Losses::default(),
             coverage: [0; Coverage::ALL.len()],
         }
@@ -129,11 +139,15 @@ impl<'a> RunSink<'a> {
         Protected::all_measured(self.setup).filter(|it| !self.meter.holders().was_ever_held(*it)).collect()
     }
 
+    fn pass_on(&mut self, remark: Remark<'_>) {
+        if let Some(sink) = &mut self.observer.0 {
+            sink.remark(remark);
+        }
+    }
+
     /// Notes that a virtual machine was stopped on purpose, so its end does not count as a loss.
     pub(crate) fn note_stop_on_purpose(&mut self, at: Instant, vm: Process) {
-        if let Some(sink) = &mut self.observer.0 {
-            sink.remark(Remark::StoppedOnPurpose(at, vm));
-        }
+        self.pass_on(Remark::StoppedOnPurpose(at, vm));
         self.meter.stopped_on_purpose(at, vm);
         self.losses.stopped_on_purpose(vm);
     }
@@ -180,10 +194,9 @@ impl RunSink<'_> {
             self.disturbed_at = at;
         }
         for change in self.meter.follow(at, event, self.setup) {
-            if change.step == Step::Begins {
-                self.starting.remove(&change.it);
-            }
             if change.it.is_measured(self.setup) {
+                self.contests += u64::from(is_split(self.meter.holders(), change.it));
+                self.follow_orders(at, &change);
                 self.losses.on_change(at, change, self.meter.holders());
             }
         }

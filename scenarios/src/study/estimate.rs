@@ -120,7 +120,8 @@ impl Growth<'_> {
         let mut level = lowest;
         loop {
             (self.go_on)().then_some(())?;
-            let reached = level_of(&simulation);
+            // Copies of a run that was chosen for its violation would have to be lucky twice.
+            let reached = if simulation.is_foreseen() { level } else { level_of(&simulation) };
             if reached < lowest {
                 return Some(());
             }

@@ -5,6 +5,7 @@ pub(crate) mod check;
 pub(crate) mod confirm;
 pub(crate) mod estimate;
 pub(crate) mod guided;
+pub(crate) mod judge;
 pub(crate) mod likelihood;
 #[cfg(feature = "mutants")]
 pub(crate) mod mutants;

@@ -3,6 +3,11 @@
 
 use lease_core::printable::shown;
 use model::holders::Protected;
+use model::manager::PowerManagement;
+use model::setup::{HostSet, Process, ResourceIx};
+use scenario_file::faults::Trigger;
+use scenario_file::moments;
+use scenario_file::origin::is_users;
 use scenario_file::reader::{BadScenario, MistakeKind};
 use scenario_file::scenario::Scenario;
 use scenario_run::report::{OnItsWay, RunReport};
@@ -41,12 +46,20 @@ enum SpotKind {
     Unused,
     /// An event's moment never came. That counts only if it holds for all runs.
     NeverHappened,
+    /// A random fault did not happen, although an event with the same fault may have. The same holds here.
+    NeverDrawn,
     LateEvent,
     StillDown,
+    /// `restart_within` or `active_within` stayed undecided.
+    NotBack,
     NotStarted,
     NotCalm,
     // The others are only warnings.
     LateEnd,
+    /// A VM or a volume with a limit on its return was never down.
+    NeverLost,
+    /// Power management lies, but was not used.
+    NeverFenced,
     MissedHolder,
     Limited,
 }
@@ -72,7 +85,10 @@ impl Tested {
     /// because it is never down and so makes its settings look better.
     pub fn add_compared(&mut self, scenario: &Scenario, report: &RunReport) {
         self.add(scenario, report);
-        if report.is_whole_run() && !report.ends_campaign() && (report.breaks_limits || !scenario.limits_harm()) {
+        if report.is_whole_run()
+            && !report.ends_campaign()
+            && (report.breaks_limits || !bears_on_limits(SpotKind::NeverRan, scenario))
+        {
             for (kind, of) in report.unused.iter().filter_map(|it| spot_of_unused(scenario, report, *it)) {
                 if kind == SpotKind::NeverRan {
                     self.add_spot(BlindSpot { kind, of, runs: 1, seed: report.outcome.seed });
@@ -93,7 +109,7 @@ impl Tested {
                 SpotKind::LateEvent => !has_random_faults(scenario),
                 _ => false,
             };
-            if counts && !scenario.limits_harm() {
+            if counts && !bears_on_limits(spot.kind, scenario) {
                 reasons.push(self.words(spot));
             }
         }
@@ -136,12 +152,24 @@ impl Tested {
             SpotKind::NeverRan
             | SpotKind::LateEvent
             | SpotKind::StillDown
+            | SpotKind::NotBack
             | SpotKind::NotStarted
             | SpotKind::NotCalm => true,
-            SpotKind::LateEnd | SpotKind::MissedHolder | SpotKind::Limited => false,
+            SpotKind::NeverDrawn
+            | SpotKind::NeverLost
+            | SpotKind::NeverFenced
+            | SpotKind::LateEnd
+            | SpotKind::MissedHolder
+            | SpotKind::Limited => false,
         };
-        let blind_spots = self.blind_spots.iter().filter(|_| scenario.limits_harm()).filter(counts);
+        let blind_spots = self.blind_spots.iter().filter(|spot| bears_on_limits(spot.kind, scenario)).filter(counts);
         blind_spots.map(|spot| (self.words(spot), spot.seed)).collect()
+    }
+
+    /// Returns the random faults that the counts of several runs have only from the script.
+    pub(super) fn never_drawn(&self) -> Vec<String> {
+        let spots = self.blind_spots.iter().filter(|spot| spot.kind == SpotKind::NeverDrawn);
+        spots.filter(|spot| spot.runs == self.runs && self.runs > 1).map(|spot| spot.of.clone()).collect()
     }
 
     /// For a caller that has written the scenario itself, and reports figures of its runs.
@@ -173,6 +201,9 @@ impl Tested {
         for spot in self.blind_spots.iter().filter(|spot| self.is_worth_a_warning(spot, scenario)).take(WARNINGS_MAX) {
             warnings.push(format!("Not fully tested: {}.", self.words(spot)));
         }
+        warnings.extend(moments::why_only_one(scenario).map(|why| {
+            format!("Not fully tested: the faults were not moved to other moments between two renewals, because {why}.")
+        }));
         warnings.extend(scenario.without_effect());
         warnings
     }
@@ -189,13 +220,17 @@ impl Tested {
     fn is_worth_a_warning(&self, spot: &BlindSpot, scenario: &Scenario) -> bool {
         match spot.kind {
             // With limits on harm, these decide the verdict.
-            SpotKind::NeverRan | SpotKind::Unused | SpotKind::StillDown | SpotKind::NotStarted => false,
-            SpotKind::LateEvent => !scenario.limits_harm(),
+            SpotKind::NeverRan | SpotKind::Unused | SpotKind::StillDown | SpotKind::NotBack | SpotKind::NotStarted => {
+                false
+            }
+            SpotKind::LateEvent => !bears_on_limits(spot.kind, scenario),
             // Random faults go on to the end of each run, so some always have their consequences ahead.
             SpotKind::NotCalm => !scenario.limits_harm() && !has_random_faults(scenario),
             SpotKind::NeverHappened => spot.runs < self.runs && 2 * spot.runs > self.runs,
             // If no fault at all has hit, another warning says so.
             SpotKind::MissedHolder => spot.runs == self.runs && self.runs_with_hit > 0,
+            SpotKind::NeverLost | SpotKind::NeverFenced => spot.runs == self.runs && self.runs_with_hit > 0,
+            SpotKind::NeverDrawn => false,
             SpotKind::LateEnd | SpotKind::Limited => true,
         }
     }
@@ -238,11 +273,14 @@ impl Tested {
         match spot.kind {
             SpotKind::NeverRan => format!("in {share}, {of} never ran"),
             SpotKind::Unused => format!("in {share}, no host ever had {of}"),
-            SpotKind::NeverHappened => format!("in {share}, {of} never happened"),
+            SpotKind::NeverLost => format!("in {share}, {of} was never down, so the limit on its return did not apply"),
+            SpotKind::NeverHappened | SpotKind::NeverDrawn => format!("in {share}, {of} never happened"),
             SpotKind::LateEvent => format!("in {share}, {of} was due only after the end (raise duration under [run])"),
             SpotKind::StillDown => {
                 format!("in {share}, {of} was still down at the end, within its limit (raise duration under [run])")
             }
+            SpotKind::NeverFenced => format!("in {share}, the manager never used the power management that lies"),
+            SpotKind::NotBack => format!("in {share}, {of} was not back at the end (raise duration under [run])"),
             SpotKind::NotStarted => format!("in {share}, {of} was told to start, and never did"),
             SpotKind::LateEnd => format!("in {share}, {of} still lasted at the end (raise duration under [run])"),
             SpotKind::MissedHolder => format!("in {share}, {of} hit no VM, volume or lease"),
@@ -252,6 +290,27 @@ impl Tested {
             }
         }
     }
+}
+
+/// Whether the scenario has a limit that such a blind spot can leave undecided.
+fn bears_on_limits(kind: SpotKind, scenario: &Scenario) -> bool {
+    let bears_on_time = matches!(kind, SpotKind::NotBack | SpotKind::NeverRan | SpotKind::LateEvent);
+    scenario.limits_harm() || bears_on_time && limits_time(scenario) && is_users(scenario)
+}
+
+/// Whether the scenario has `restart_within` or `active_within`.
+pub(super) fn limits_time(scenario: &Scenario) -> bool {
+    with_time_limit(scenario).next().is_some()
+}
+
+/// Returns what has such a limit, and whether that allows any downtime.
+fn with_time_limit(scenario: &Scenario) -> impl Iterator<Item = (Protected, bool)> {
+    let vms =
+        (0..).zip(&scenario.vms).map(|(index, vm)| (Protected::Machine(Process(index)), vm.back, vm.formula.is_some()));
+    let volumes = scenario.lvm.locked_volumes();
+    let volumes = volumes.map(|(lock, it)| (Protected::Volume(ResourceIx(lock)), it.back, it.formula.is_some()));
+    let limited = vms.chain(volumes).filter(|(_, back, has_formula)| back.is_some() || *has_formula);
+    limited.map(|(it, back, _)| (it, back.is_none_or(|back| back.high > 0)))
 }
 
 fn has_random_faults(scenario: &Scenario) -> bool {
@@ -273,6 +332,7 @@ fn spots_of_run(scenario: &Scenario, report: &RunReport) -> Vec<(SpotKind, Strin
             OnItsWay::Start(it) => (SpotKind::NotStarted, name(scenario, it)),
             OnItsWay::End(index) => (SpotKind::LateEnd, event(usize::from(index))),
             OnItsWay::Downtime(it) => (SpotKind::StillDown, name(scenario, it)),
+            OnItsWay::Return(it) => (SpotKind::NotBack, name(scenario, it)),
             OnItsWay::Consequences => (SpotKind::NotCalm, String::new()),
             _ => unreachable!("clippy asks for an arm for each reason"),
         });
@@ -286,7 +346,38 @@ fn spots_of_run(scenario: &Scenario, report: &RunReport) -> Vec<(SpotKind, Strin
     if scenario.limits_harm() {
         let missed = report.outcome.happened.iter().enumerate().filter(|(_, happened)| !**happened);
         blind_spots.extend(missed.map(|(index, _)| (SpotKind::NeverHappened, event(index))));
-        blind_spots.extend(report.unused.iter().filter_map(|it| spot_of_unused(scenario, report, *it)));
+    }
+    if !report.unused.is_empty() && bears_on_limits(SpotKind::NeverRan, scenario) {
+        let has_limit =
+            |it: &&Protected| scenario.limits_harm() || with_time_limit(scenario).any(|(own, _)| own == **it);
+        blind_spots
+            .extend(report.unused.iter().filter(has_limit).filter_map(|it| spot_of_unused(scenario, report, *it)));
+    }
+    let mut of_user = Vec::new();
+    for (it, may_be_down) in with_time_limit(scenario) {
+        if may_be_down && !report.unused.contains(&it) && report.harm.downtimes.iter().all(|downtime| downtime.it != it)
+        {
+            of_user.push((SpotKind::NeverLost, name(scenario, it)));
+        }
+    }
+    for fault in scenario.script.iter().filter_map(|event| event.command.fault()) {
+        let is_wished =
+            scenario.faults.get(fault).is_some_and(|wish| wish.only.is_none_or(|only| only == report.outcome.profile));
+        if is_wished && report.outcome.fired.get(fault) <= report.scripted.get(fault) {
+            of_user.push((SpotKind::NeverDrawn, format!("[faults.{}]", fault.id())));
+        }
+    }
+    for (fault, wish) in scenario.faults.iter() {
+        let is_of_some_hosts = wish.is_some_and(|wish| wish.hosts != HostSet::ALL) && fault.trigger() == Trigger::Timed;
+        if is_of_some_hosts && report.aimed.get(fault) == 0 {
+            of_user.push((SpotKind::MissedHolder, format!("[faults.{}]", fault.id())));
+        }
+    }
+    if scenario.manager.power_management == PowerManagement::Lies && !report.has_fenced {
+        of_user.push((SpotKind::NeverFenced, String::new()));
+    }
+    if !of_user.is_empty() && is_users(scenario) {
+        blind_spots.append(&mut of_user);
     }
     let mut seen = Vec::new();
     for spot in blind_spots {

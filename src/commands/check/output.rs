@@ -3,9 +3,9 @@
 //!
 //! The simulator tries to follow that path, which gives a trace.
 
-use super::search::{Answer, Counterexample, PathForm, Subject};
-use super::stuck::StuckStates;
 use crate::described;
+use crate::harness::check::search::{Answer, Counterexample, PathForm, Subject};
+use crate::harness::check::stuck::StuckStates;
 use crate::selection::word;
 use model::checker::plan::Plan;
 use model::checker::search::{Order, Stop};
@@ -76,7 +76,10 @@ fn switched_fixes(position: &str, names: &[String]) -> String {
 fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
     let judged = &answer.judged;
     Some(match (&answer.stopped, judged.verdict) {
-        (Some(Stop::Memory), _) => "To search further, allow more memory with --max-memory.",
+        (_, CampaignVerdict::NotExercised) => "Correct or remove the lines of the scenario file that have no effect.",
+        (Some(Stop::Memory), _) => {
+            "To search further, allow more memory with --max-memory. A limit of `ulimit` counts, too."
+        }
         (Some(Stop::States), _) => "To search further, raise or remove `states` under [check] in the scenario file.",
         (Some(_), _) => "To search further, run it again with more time: no --budget, or a longer one.",
         (None, CampaignVerdict::Holds) if judged.standing == Expectation::Expected => {

@@ -3,12 +3,13 @@
 //! The analysis of a scenario gives 3.8.5 the behaviours that fix a violation, and searches again.
 
 use super::Arguments;
-use super::search::{SearchOptions, with_stop_flag};
 use crate::arguments::Force;
 use crate::arguments::{check_root_causes_arguments, number, root_causes_command};
 use crate::destination::{Content, Destination};
+use crate::harness::check::search::{SearchOptions, with_stop_flag};
 use crate::interrupt;
 use crate::misuse::Misuse;
+use crate::progress::Progress;
 use crate::run_files::refresh_story;
 use crate::screen::Screen;
 use model::checker::search::Order;
@@ -53,15 +54,16 @@ pub(super) fn run(
     let search_options = SearchOptions { threads: 1, order: Order::BreadthFirst, ..search_options.clone() };
     let mut analyses = Vec::new();
     for (scenario, _) in selected {
-        let analysis = with_stop_flag(&search_options, &scenario.name, |stop, progress| {
-            let bounds = Bounds {
-                states: *states,
-                max_bytes: search_options.max_bytes,
-                stop,
-                progress: &|_, counts| progress(counts),
-            };
-            root_causes(scenario, &bounds).map_err(Misuse::new)
-        })?;
+        let analysis =
+            with_stop_flag(&search_options, &Progress::of_steps(screen.is_quiet), &scenario.name, |stop, progress| {
+                let bounds = Bounds {
+                    states: *states,
+                    max_bytes: search_options.max_bytes,
+                    stop,
+                    progress: &|_, counts| progress(counts),
+                };
+                root_causes(scenario, &bounds).map_err(Misuse::new)
+            })?;
         if let Some(folder) = folder {
             write_traces(&analysis, folder, arguments.files.force)?;
         }

@@ -1,23 +1,24 @@
 //! Puts the answer of a gate together: its pages, its report, the text for the terminal, and the result files.
 
 use super::baseline::Comparison;
-use super::checked::{own_harm, own_tested};
-use super::minimum::Findings;
 use super::real::Results;
 use super::review::finding::{self, Finding};
 use super::work::Work;
 use super::{green, pages, report};
 use crate::destination::{Destination, is_folder};
+use crate::harness::canary;
+use crate::harness::gate::checked::{own_harm, own_tested};
+use crate::harness::gate::minimum::Findings;
 use crate::misuse::Misuse;
 use crate::result_files::Outputs;
 use crate::screen::Screen;
-use crate::{canary, colour, scope};
+use crate::{colour, scope};
 use lease_core::printable::shown;
 use model::excuse::Excused;
 use reports::excuses::{self, ExcusedIn};
 use reports::results::CheckResult;
 use reports::scope::Scope;
-use reports::table;
+use reports::{outcome, table};
 use std::path::Path;
 use text::number::counted;
 
@@ -64,12 +65,11 @@ impl Answer<'_> {
     /// Returns the lines that say what was tested and what was not, for a green and for a red gate.
     fn notes(&self, with_self_test: bool) -> String {
         let (checked, invocation) = (&self.findings.checked, &self.work.invocation);
-        let mut notes = reports::tested::lines(&own_tested(checked));
+        let mut notes = self.findings.warnings();
         notes += &report::passed_traces(checked);
         notes += &invocation.settings_line();
-        let has_fixed_settings = checked.iter().any(|check| check.answer.is_some() || check.retested.is_some());
-        if invocation.settings.is_some() && has_fixed_settings {
-            notes += "--set does not change recorded runs and model checking, which keep their own settings.\n";
+        if let Some(sentence) = self.findings.unused_settings(invocation) {
+            notes += &format!("{sentence}\n");
         }
         if with_self_test && !self.self_tests.is_empty() {
             notes += &format!("{}\n", canary::PASSED);
@@ -106,9 +106,10 @@ impl Answer<'_> {
     }
 
     pub(super) fn write_report(&self, file: &Destination) -> Result<(), Misuse> {
-        let Findings { checked, different, .. } = self.findings;
+        let Findings { checked, different, unfinished, .. } = self.findings;
         let verdicts = report::in_full(self.self_tests, checked, different, &self.excuses_table());
-        file.write_text(&(verdicts + &finding::in_full(&self.listed())))
+        let unfinished = unfinished.iter().map(outcome::line).collect::<String>();
+        file.write_text(&(verdicts + &unfinished + &finding::in_full(&self.listed())))
     }
 
     /// Prints the answer. `file` is the detailed report, if it was written.
@@ -188,7 +189,10 @@ impl Answer<'_> {
                 scope.excused.push(ExcusedIn::new(&check.judged.scenario, check.judged.profile, &check.excused));
             }
         }
-        let outputs = outputs.describing(judged, |index| Some(checked[index].failure()));
+        scope.unused_files = self.work.inputs.unused_files.iter().map(|file| file.display().to_string()).collect();
+        scope.searched_in_part = self.findings.bounded_searches.iter().map(ToString::to_string).collect();
+        let judged = &[judged, &self.findings.unfinished].concat();
+        let outputs = outputs.describing(judged, |index| Some(checked.get(index)?.failure()));
         outputs.write_gate(self.self_tests, judged, scope)
     }
 }

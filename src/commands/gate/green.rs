@@ -1,9 +1,9 @@
 //! The text of a green gate of the engine.
 
-use super::checked::GateCheck;
-use super::minimum::Findings;
-use super::plan::Depth;
 use super::{report, stale};
+use crate::harness::gate::checked::GateCheck;
+use crate::harness::gate::minimum::Findings;
+use crate::harness::gate::plan::Depth;
 use lease_core::printable::shown;
 use reports::outcome;
 use reports::proof::Checker;
@@ -102,11 +102,11 @@ fn limits(findings: &Findings<'_>, depth: Depth) -> String {
             let _ = writeln!(text, "In {count} small clusters, a planned fault never happened; --verbose names them.");
         }
     }
-    if findings.bounded_searches > 0 {
+    if !findings.bounded_searches.is_empty() {
         let _ = writeln!(
             text,
             "In {}, model checking has tried only {} situations or more, and not all.",
-            counted(findings.bounded_searches, "larger cluster"),
+            counted(findings.bounded_searches.len() as u64, "larger cluster"),
             grouped(depth.probed_states())
         );
     }

@@ -1,9 +1,9 @@
 //! The HTML pages of a gate: an index, and a page for each finding and for each wrong verdict that has a run to show.
 
-use super::checked::GateCheck;
 use super::review::finding::{Finding, index_section};
 use crate::arguments::Force;
 use crate::destination::{Content, Destination};
+use crate::harness::gate::checked::GateCheck;
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::pages::{About, checks_page, page_of};
@@ -58,7 +58,7 @@ pub(super) fn write(
     // The verdict of a trace has the name of its file.
     let named = |check: &GateCheck<'_>| Scenario { name: check.judged.scenario.clone(), ..check.scenario.clone() };
     let scenarios = &checked.iter().map(named).collect::<Vec<_>>();
-    let harm = &super::checked::own_harm(checked);
+    let harm = &crate::harness::gate::checked::own_harm(checked);
     let index = ChecksPage { purpose, harm, other_answers, worst, ..checks_page(judged, scenarios, &again) };
     let check_of = |check: &CheckResult| checked.get(judged.iter().position(|judged| std::ptr::eq(judged, check))?);
     let command_of = |check: &CheckResult| check_of(check).map(GateCheck::again);

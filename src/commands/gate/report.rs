@@ -1,19 +1,20 @@
 //! The text of a red gate, the sentences that it shares with a green one, and the file with all details.
 
-use super::checked::{GateCheck, own_harm};
-use super::plan::Depth;
 use super::stale;
 use crate::answers::witness_command;
-use crate::campaigns::Subject;
 use crate::commands::check;
-use crate::selection::is_own;
-use crate::selection::{command_line, is_generated};
+use crate::harness::campaigns::Subject;
+use crate::harness::gate::checked::{GateCheck, own_harm};
+use crate::harness::gate::plan::Depth;
+use crate::harness::origin::is_generated;
+use crate::harness::origin::is_own;
+use crate::selection::command_line;
 use lease_core::printable::shown;
 use model::history::Property;
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use reports::{outcome, table};
 use scenarios::conversations::Different;
-use scenarios::seed_of_generated;
+use scenarios::{Gaps, seed_of_generated};
 use std::fmt::Write as _;
 use std::path::Path;
 use text::number::counted;
@@ -132,6 +133,8 @@ fn first_step(worst: &GateCheck<'_>) -> &'static str {
     } else if worst.retested.is_some() && judged.property.is_some() {
         "The recorded run still fails, and this test fails with it until its cause is fixed. The command after \
          \"Again:\" tests only that run."
+    } else if judged.verdict == CampaignVerdict::NotExercised && !Gaps::of(worst.scenario, None).is_empty() {
+        "Correct or remove the lines of the scenario file that have no effect."
     } else if judged.verdict == CampaignVerdict::NotExercised {
         "Something that the scenario is meant to test happened in no run. Check the events, their times and the \
          duration in the scenario file. The command after \"Again:\" shows what the runs did."
@@ -209,7 +212,9 @@ fn advice_to_pin(wrong: &[&GateCheck<'_>]) -> Option<String> {
         let quick_seeds = Depth::Quick.seeds(subject, counts.actions / counts.seeds.max(1));
         // A variant has no file in which a seed could be pinned.
         let has_file = check.scenario.file != check.scenario.name || is_own(check.scenario);
-        let is_missed = |seed: &u64| *seed >= quick_seeds && !check.scenario.pinned.contains(seed);
+        // A pinned seed has the moment that the file states.
+        let is_missed =
+            |seed: &u64| check.outage_delay.is_none() && *seed >= quick_seeds && !check.scenario.pinned.contains(seed);
         check
             .judged
             .seed

@@ -1,11 +1,12 @@
 //! Describes the verdicts that depend on certain seeds. Any change of timing leads a seed another way, so these accuse
 //! the engine of nothing.
 
-use super::checked::GateCheck;
-use crate::selection::{is_own, word};
+use crate::harness::gate::checked::GateCheck;
+use crate::harness::origin::is_own;
+use crate::selection::word;
 use lease_core::printable::shown;
 use reports::account::rule;
-use reports::results::{CampaignVerdict, Expectation, WitnessAdvice};
+use reports::results::{CampaignVerdict, WitnessAdvice};
 use scenarios::SEARCHED;
 use std::collections::BTreeSet;
 use text::number::counted;
@@ -17,13 +18,6 @@ const RENEWAL_SEEDS: u64 = 10 * SEARCHED.end;
 const NAMED_MAX: usize = 4;
 
 impl GateCheck<'_> {
-    /// Whether a witness no longer shows its violation, and nothing unexpected has shown.
-    pub(super) fn is_stale(&self) -> bool {
-        matches!(self.judged.advice, Some(WitnessAdvice::Stale(_)))
-            && self.judged.standing != Expectation::Unexpected
-            && self.invocation.changes().is_empty()
-    }
-
     /// Returns the word for a witness. Users know it only as a seed in their file.
     pub(super) fn stale_noun(&self) -> &'static str {
         if is_own(self.scenario) { "stale seed" } else { "stale witness" }

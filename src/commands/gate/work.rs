@@ -2,16 +2,19 @@
 
 use super::Arguments;
 use super::baseline::{Comparison, EngineBaseline};
-use super::guided;
-use super::minimum::{self, Findings, GateOptions};
-use super::plan::Selection;
 use super::real::{RealGate, Results};
-use super::regressions::{Inputs, Regression};
+use super::watcher::Watcher;
+use crate::harness::canary;
+use crate::harness::gate::guided;
+use crate::harness::gate::minimum::{self, Findings, GateOptions};
+use crate::harness::gate::plan::Selection;
+use crate::harness::gate::regressions::{Inputs, Regression};
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;
+use crate::progress::Progress;
 use crate::screen::Screen;
 use crate::selection::{self, Kind};
-use crate::{canary, interrupt, sanlock};
+use crate::{interrupt, sanlock};
 use reports::results::CheckResult;
 use reports::scope::Skipped;
 use scenarios::Scenario;
@@ -29,7 +32,7 @@ pub(super) struct Work<'a> {
     /// The other leaselab of `--baseline`. A real sanlock has its own baseline.
     pub(super) baseline: Option<EngineBaseline>,
     traces: Vec<Regression>,
-    warnings: Vec<String>,
+    pub(super) inputs: Inputs,
     canary: Scenario,
 }
 
@@ -38,16 +41,21 @@ impl<'a> Work<'a> {
     pub(super) fn select(arguments: &'a Arguments, is_quiet: bool) -> Result<Work<'a>, Misuse> {
         arguments.real.expect_one("to test")?;
         let programs = arguments.real.open()?;
-        let (options, given) = (arguments.options(is_quiet), &arguments.comparison);
+        let (options, given) = (arguments.options(), &arguments.comparison);
         let settings = arguments.settings.value();
         let invocation = Invocation { settings, programs: arguments.real.given(), ..Invocation::default() };
-        let inputs = Inputs::sort(&arguments.scenarios, &arguments.add_traces)?;
+        let mut inputs = Inputs::sort(&arguments.scenarios, &arguments.add_traces)?;
         let traces = inputs.traces.iter().map(|file| Regression::read(file, programs.as_ref()));
         let traces = traces.collect::<Result<Vec<_>, _>>()?;
         let is_catalogue = arguments.is_catalogue();
-        let select = |kind| {
+        let mut select = |kind| {
             let has_scenarios = is_catalogue || !inputs.scenarios.is_empty();
-            let scenarios = if has_scenarios { selection::scenarios(&inputs.scenarios, kind)? } else { Vec::new() };
+            let scenarios = if has_scenarios { selection::read(&inputs.scenarios, kind)? } else { Vec::new() };
+            selection::print_warnings(selection::remarks(&scenarios));
+            if kind == Kind::Stories {
+                // A real sanlock leaves out the worlds of a folder.
+                inputs.note_worlds(&scenarios)?;
+            }
             arguments.settings.apply(scenarios)
         };
         let (selection, real, impossible) = match programs {
@@ -58,18 +66,18 @@ impl<'a> Work<'a> {
             }
             Some(programs) => {
                 let (possible, impossible) = sanlock::attach(select(Kind::Stories)?, &programs)?;
-                let real = RealGate::new(programs, (possible, is_catalogue), given, options, &invocation)?;
+                let real = RealGate::new(programs, (possible, is_catalogue), given, options, &invocation, is_quiet)?;
                 (Selection::named(Vec::new(), options.depth), Some(real), impossible)
             }
         };
         let baseline = match &given.baseline {
             Some(path) if real.is_none() => {
-                Some(EngineBaseline::open(path, given, &selection.scenarios, options, &invocation)?)
+                Some(EngineBaseline::open(path, given, &selection.scenarios, options, &invocation, is_quiet)?)
             }
             _ => None,
         };
-        let (warnings, canary) = (inputs.warnings, canary::scenario());
-        Ok(Work { arguments, options, invocation, selection, real, impossible, baseline, traces, warnings, canary })
+        let canary = canary::scenario();
+        Ok(Work { arguments, options, invocation, selection, real, impossible, baseline, traces, inputs, canary })
     }
 
     /// Runs the real sanlock, if there is one. It spends its budget here, too.
@@ -85,30 +93,24 @@ impl<'a> Work<'a> {
         screen: &mut Screen,
     ) -> Result<(Findings<'b>, Vec<CheckResult>), Misuse> {
         let mut findings = match &self.real {
-            Some(real) => Findings { checked: real.verdicts(results), ..Findings::default() },
+            Some(real) => real.verdicts(results),
             None if !self.arguments.comparison.only.is_empty() => Findings::default(),
             None => {
-                let options = GateOptions { notes_runs: self.baseline.is_some(), ..self.options };
-                minimum::run(&self.selection, &self.canary, options, &self.invocation)?
+                let noted = self.baseline.as_ref().map(|baseline| &baseline.noted);
+                let watcher = Watcher::new(self.options.depth, noted, screen.is_quiet);
+                minimum::run(&self.selection, &self.canary, self.options, &self.invocation, &watcher)?
             }
         };
-        for warning in self.warnings.iter().chain(&findings.warning) {
+        for warning in &self.inputs.warnings() {
             screen.warn(warning);
         }
         let self_tests = findings.take_self_tests(self.real.as_ref().map_or(&self.canary, RealGate::canary));
-        for trace in &self.traces {
-            if interrupt::interrupted() || self.has_failed_fast(&findings) {
-                break;
-            }
-            if let Some(check) = trace.check() {
-                findings.checked.push(check);
-            }
-        }
+        findings.test_traces(&self.traces, self.options.fail_fast, &interrupt::Interrupts);
         Ok((findings, self_tests))
     }
 
     fn has_failed_fast(&self, findings: &Findings<'_>) -> bool {
-        self.options.fail_fast && findings.is_red()
+        self.options.fail_fast && (findings.has_failed_fast() || !findings.different.is_empty())
     }
 
     /// Compares the runs with those of the baseline. `None`: there is none, or the gate has ended early.
@@ -120,12 +122,12 @@ impl<'a> Work<'a> {
     }
 
     /// Spends the budget of a gate that is green so far. Of its verdicts, only wrong violations count.
-    pub(super) fn spend_budget<'b>(&'b self, findings: &mut Findings<'b>) {
+    pub(super) fn spend_budget<'b>(&'b self, findings: &mut Findings<'b>, is_quiet: bool) {
         let Some(budget) = self.arguments.budget else { return };
         if self.real.is_some() || findings.is_red() || interrupt::interrupted() {
             return;
         }
-        let searched = guided::spend(&self.selection, self.options, budget);
+        let searched = guided::spend(&self.selection, self.options, budget, &Progress::new("seeds", None, is_quiet));
         findings.further_runs += searched.runs;
         findings.further_excused.add(&searched.excused);
         findings.checked.extend(searched.wrong);

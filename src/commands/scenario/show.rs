@@ -1,6 +1,6 @@
 //! `scenario show`: prints a built-in scenario as it is written, or the scenario of a recorded run.
 
-use crate::canary;
+use crate::harness::canary;
 use crate::misuse::Misuse;
 use crate::screen::Screen;
 use crate::selection::{did_you_mean, made_from_name};

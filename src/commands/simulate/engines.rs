@@ -5,15 +5,17 @@
 
 use super::Arguments;
 use crate::answers::Finished;
-use crate::budget::Budget;
-use crate::campaigns::{self, CampaignOptions, Judged, Seeds, Subject};
+use crate::described::{DescribedRun, Listener};
+use crate::harness::budget::Budget;
+use crate::harness::campaigns::{self, CampaignOptions, Judged, Seeds, Subject};
+use crate::harness::origin::is_own;
+use crate::harness::worse;
 use crate::progress::Progress;
-use crate::selection::is_own;
-use crate::worse;
 use model::history::Property;
 use reports::outcome;
 use reports::results::{Expectation, ViolatedProperty};
-use scenarios::{ProfileName, Scenario};
+use reports::verdict::CampaignFacts;
+use scenarios::{Case, ProfileName, Scenario};
 
 /// Without a budget, the search for a worse violation ends after about this many actions.
 const WORSE_ACTIONS: u64 = 30_000_000;
@@ -156,35 +158,59 @@ pub(super) fn run<'a>(
     arguments: &Arguments,
     options: &CampaignOptions,
     budget: Budget,
+    is_quiet: bool,
 ) -> Vec<Trial<'a>> {
     let subjects = scenarios.iter().flat_map(|scenario| subjects_of(scenario, arguments)).collect::<Vec<_>>();
 
     // The single seed of a single scenario is described while it runs, so that an interrupt leaves an account.
     let results = match (arguments.seed, scenarios) {
         (Some(_), [_]) if !options.generated => {
-            let runs = subjects.iter().map(|subject| campaigns::run_one(*subject, options));
+            let runs = subjects.iter().map(|subject| run_described(*subject, options, is_quiet));
             runs.map(|(judged, run)| (judged, Some(run))).collect::<Vec<_>>()
         }
-        _ => campaigns::run(&subjects, options).into_iter().map(|judged| (judged, None)).collect(),
+        _ => campaigns::run(&subjects, options, &Progress::of_campaigns(subjects.len(), options, is_quiet))
+            .into_iter()
+            .map(|judged| (judged, None))
+            .collect(),
     };
-    let mut all =
-        subjects.iter().zip(results).map(|(subject, (Judged { result: judged, excused, harm, tested }, run))| {
+    let mut all = subjects.iter().zip(results).map(
+        |(subject, (Judged { result: judged, excused, harm, tested, facts }, run))| {
             let mut finished = Finished { subject: *subject, judged, excused, harm, tested, run, searched_on: None };
             // The parts of a campaign must have the results of the whole. And the template has no runs of its own.
-            if arguments.shard.is_none() && !options.generated {
-                search_on(&mut finished, options, budget);
+            if arguments.shard.is_none()
+                && !options.generated
+                && let Some(facts) = facts
+            {
+                search_on(&mut finished, facts, options, budget, is_quiet);
             }
             finished
-        });
+        },
+    );
     let mut next = || all.next().expect("each subject has a result");
     let trial =
         |scenario| Trial { deciding: next(), in_production: has_two_engines(scenario, arguments).then(&mut next) };
     scenarios.iter().map(trial).collect()
 }
 
+/// Runs the first seed of `options`. Returns its verdict, and the run with its descriptions.
+fn run_described<'a>(subject: Subject<'a>, options: &CampaignOptions, is_quiet: bool) -> (Judged<'a>, DescribedRun) {
+    let mut case = Case::new(subject.scenario, subject.profile, options.seeds.range().start);
+    options.prepare(&mut case);
+    let mut listener = Listener::new(&case);
+    let (judged, outcome) =
+        campaigns::run_one(subject, options, &mut listener, &Progress::new("seeds", Some(1), is_quiet));
+    (judged, DescribedRun::new(&case, &outcome, listener))
+}
+
 /// Searches the requested seeds for a worse violation than the one that has ended a campaign. A scenario of the
 /// catalogue that has the violation it was written for is left as it is.
-fn search_on(finished: &mut Finished<'_>, options: &CampaignOptions, budget: Budget) {
+fn search_on(
+    finished: &mut Finished<'_>,
+    mut facts: CampaignFacts<'_>,
+    options: &CampaignOptions,
+    budget: Budget,
+    is_quiet: bool,
+) {
     let Finished { subject, judged, .. } = finished;
     let is_settled = judged.standing != Expectation::Unexpected && !is_own(subject.scenario);
     if is_settled || !worse::may_hide_one(judged, options) {
@@ -194,8 +220,9 @@ fn search_on(finished: &mut Finished<'_>, options: &CampaignOptions, budget: Bud
     // The search always begins with the violating seed.
     let seeds = if let Seeds::One(seed) = options.seeds { seed..seed } else { seeds };
     let actions_max = if options.budget.is_some() { u64::MAX } else { WORSE_ACTIONS };
-    let (first, progress) = (judged.property.clone(), Progress::new("seeds", None, options.is_quiet));
-    finished.searched_on = worse::search(*subject, judged, (seeds, actions_max), options, budget, &progress);
+    let (first, progress) = (judged.property.clone(), Progress::new("seeds", None, is_quiet));
+    finished.searched_on = worse::search(*subject, &mut facts, (seeds, actions_max), options, budget, &progress);
+    *judged = facts.judge();
     if judged.property != first {
         finished.run = None;
     }

@@ -4,10 +4,10 @@
 
 use crate::answers::Finished;
 use crate::arguments::Force;
-use crate::budget::Budget;
-use crate::campaigns::CampaignOptions;
 use crate::destination::{Content, Destination, is_standard_output};
-use crate::interrupt;
+use crate::harness::budget::Budget;
+use crate::harness::campaigns::CampaignOptions;
+use crate::interrupt::{self, Interrupts};
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::progress::Progress;
@@ -74,9 +74,9 @@ pub(super) fn keep_small_scenario(
         case
     });
     let small = found.as_ref().and_then(|case| {
-        let (progress, budget) = (Progress::new("seeds", None, options.is_quiet), budget.rest());
+        let (progress, budget) = (Progress::new("seeds", None, screen.is_quiet), budget.rest());
         progress.set_step(format!("shrinking {}", large.name));
-        shrink_scenario(case, &|| budget.may_go_on() && interrupt::may_begin())
+        shrink_scenario(case, &|| budget.may_go_on(&Interrupts) && interrupt::may_begin())
     });
     let (Some(found), Some(small)) = (&found, &small) else {
         let why = match found {

@@ -1,7 +1,7 @@
 //! `simulate --shard`: the seeds of one part of a campaign, and what its JSON tells `merge` about them.
 
 use super::Arguments;
-use crate::campaigns::CampaignOptions;
+use crate::harness::campaigns::CampaignOptions;
 use crate::interrupt;
 use reports::parts::Shard;
 use reports::results::CheckResult;

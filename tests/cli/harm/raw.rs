@@ -5,7 +5,7 @@ use lease_core::api::{DiskId, Request};
 use model::action::Part;
 use model::lvm::LvmStep;
 use model::setup::{Host, LockKind, Process};
-use model::{Action, Event, Instant, Setup, Sink};
+use model::{Action, Event, Instant, Remark, Setup, Sink};
 use scenarios::{Case, run_case};
 use sim_disk::PathState;
 use std::collections::{BTreeMap, BTreeSet};
@@ -47,6 +47,8 @@ struct State {
     needed: BTreeSet<u16>,
     /// Since when each of those does not, and the shortest time that counts.
     broken: BTreeMap<u16, (Instant, u64)>,
+    /// Those that do not work only because a start takes its time.
+    starting: BTreeSet<u16>,
     cut: BTreeSet<(Host, DiskId)>,
     fenced: BTreeSet<(Host, DiskId)>,
     stalled: Vec<(Host, Part)>,
@@ -101,6 +103,7 @@ impl State {
             }
             down.contains(thing)
         });
+        self.starting.retain(|thing| down.contains(thing));
         for thing in down {
             self.broken.entry(thing).or_insert((at, shortest));
         }
@@ -176,6 +179,23 @@ impl Sink for Raw<'_> {
             _ => return,
         }
         state.look(at, has_volumes, if matches!(event, Event::CpusStop { .. }) { 2_000_000 } else { 1 });
+    }
+
+    fn remark(&mut self, remark: Remark<'_>) {
+        let has_volumes = !self.0.lvm.groups.is_empty();
+        match remark {
+            Remark::Healing(at) => self.healing(at),
+            Remark::StoppedOnPurpose(at, vm) => self.stopped_on_purpose(at, vm),
+            Remark::ToldToStart(at, thing) if !self.1.is_over && self.1.needed.insert(thing) => {
+                self.1.starting.insert(thing);
+                self.1.look(at, has_volumes, 2_000_000);
+            }
+            Remark::StartCancelled(at, thing) if self.1.starting.contains(&thing) => {
+                self.1.needed.remove(&thing);
+                self.1.look(at, has_volumes, 1);
+            }
+            _ => {}
+        }
     }
 
     fn stopped_on_purpose(&mut self, at: Instant, vm: Process) {

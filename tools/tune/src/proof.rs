@@ -4,7 +4,7 @@
 
 use crate::scenario::Trial;
 use crate::wait::{Knob, Wait};
-use scenarios::{Case, RunReport, RunRequest, Scenario, Settings, Tested, Verdict};
+use scenarios::{Case, Evidence, Gaps, RunReport, RunRequest, Scenario, Settings, Tested, Verdict, judge};
 use serde::Serialize;
 
 /// The number of runs of the gate's scenario, with the loss of a host, and with a join.
@@ -92,8 +92,8 @@ impl Proof {
 }
 
 /// Returns the settings whose old value alone makes a run of the gate's scenario fail, as `gate --set` runs it. Also
-/// returns a `no_path_retry` that ends within the outage, because the runs do not count failed writes to a volume,
-/// and one that can reset hosts, because so few runs miss a rare reset.
+/// returns a `no_path_retry` that ends within the outage or that can reset hosts, because so few runs could miss the
+/// failed write or the reset.
 fn necessary(trial: &Trial, scenario: &Scenario) -> Vec<Knob> {
     let advised = trial.choices_of(trial.advised);
     let ends_early = trial.today.1.seconds() < trial.seen().min(trial.advised.1.seconds());
@@ -142,8 +142,12 @@ impl Runs {
             }
         }
         let (failed, runs) = (violations.len(), self.reports.len() as u64);
-        let doubts = tested.doubts(&self.scenario).into_iter().map(|(doubt, _)| doubt);
-        let what = violations.into_iter().chain(doubts).next()?;
+        let gaps = Gaps::of(&self.scenario, Some(&tested));
+        if judge(&Evidence::of_finished_runs(failed > 0, &gaps)).is_green() {
+            return None;
+        }
+        let doubts = gaps.doubts.into_iter().map(|(doubt, _)| doubt);
+        let what = violations.into_iter().chain(gaps.ignored).chain(doubts).next().unwrap_or_default();
         Some(Failure { test, failed, runs, what })
     }
 

@@ -1,29 +1,16 @@
 //! Finds the outages in a scenario, and prepares its runs with other timeouts.
 //!
-//! What an outage costs depends on the *moment of the outage*: the age of the last renewal when it begins. A scenario
-//! fixes that moment for its own io_timeout. With a longer one, renewals are further apart, and the same events would
+//! A scenario fixes the [moment](moments) of an outage for its own io_timeout. With a longer one, the same events would
 //! try only the lucky moments. So [`at_new_moment`] draws it again.
-//!
-//! Each event of the script counts its time from an anchor, such as a renewal.
 
 use crate::evidence::Outage;
 use crate::formulas::Setting;
 use model::lvm::LvmVerb;
-use model::setup::Host;
-use scenarios::{Anchor, Command, LvmOrder, Moment, RandomStream, Range, Scenario, ScriptedEvent};
+use scenarios::moments::{self, is_outage};
+use scenarios::{Command, LvmOrder, RandomStream, Range, Scenario, ScriptedEvent};
 
 /// One second, in the microseconds of a scenario.
 const SECOND: u64 = 1_000_000;
-
-/// Whether an event takes the storage with the leases away from a host, at a time of its own. A cut that waits for a
-/// ballot or a kill is aimed at that moment, and is no such outage. Nor is one that the scenario allows to kill.
-fn is_outage(scenario: &Scenario, event: &ScriptedEvent) -> bool {
-    use Moment::{Grant, Join, Renewal, Up, VmUp};
-    let has_leases = |storage: u8| scenario.lockspaces.iter().any(|lockspace| lockspace.storage == storage);
-    matches!(event.command, Command::Cut(_, only) if only.is_none_or(has_leases))
-        && !event.host.is_some_and(|host| scenario.forbidden().kills_allowed_on.contains(Host(host)))
-        && matches!(event.anchor, Anchor::Start | Anchor::After { what: Grant | Join | Renewal | Up | VmUp, .. })
-}
 
 /// Returns the events that begin an outage.
 fn cuts(scenario: &Scenario) -> impl Iterator<Item = &ScriptedEvent> {
@@ -132,18 +119,14 @@ fn end_as_logged(scenario: &mut Scenario) {
 }
 
 /// Returns the scenario with its outages postponed by up to the time between two renewals, as the seed decides. So they
-/// begin at any moment. The later events with the same anchor move with them, so all lengths and distances stay.
+/// begin at any moment.
 pub fn at_new_moment(scenario: &Scenario, seed: u64) -> Scenario {
-    let period = (setting(scenario).period() * SECOND as f64) as u64;
-    let delay = RandomStream::new(seed, "moment of the outage").below(period);
-    let mut moved = scenario.clone();
-    for event in &mut moved.script {
-        if cuts(scenario).any(|cut| cut.anchor == event.anchor && cut.at.low <= event.at.low) {
-            event.at = Range::new(event.at.low + delay, event.at.high + delay);
-        }
-    }
-    lengthen(&mut moved, delay);
-    moved
+    let delay = match moments::has_limits(scenario) {
+        // These are the runs of the gate.
+        true => moments::delay_of_seed(scenario, seed),
+        false => RandomStream::new(seed, "moment of the outage").below(moments::period_micros(scenario)),
+    };
+    moments::delayed(scenario, delay)
 }
 
 #[cfg(test)]

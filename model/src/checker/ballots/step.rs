@@ -8,13 +8,13 @@ use super::parts::{HostPart, Looks, Scratch, StepKey, Stepped};
 use super::{BLOCKS, Ballots, Kind, LEADER, NO_PART, NOWHERE, PARTS};
 use crate::checker::faults::PlannedFault;
 use crate::checker::intern::content_hash;
+use crate::checker::panics::catch_quietly;
 use crate::checker::plan::BrokenDisk;
 use crate::checker::search::panic_message;
 use crate::few::SortFew as _;
 use lease_core::api::{Input, IoResult, Mode, errno};
 use lease_core::format::{HostBlock, Sector};
 use lease_core::numbers::Generation;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 /// The error of a late write that has not landed: EIO.
@@ -203,7 +203,7 @@ impl Ballots {
     /// Runs code of the engine. If the engine panics, returns as the error a step result with the id of the message in
     /// place of the host.
     fn catch_panic<T>(&self, run: impl FnOnce() -> T) -> Result<T, Stepped> {
-        catch_unwind(AssertUnwindSafe(run)).map_err(|panic| {
+        catch_quietly(run).map_err(|panic| {
             let host = self.panics.id(panic_message(&*panic));
             Stepped { host, place: NOWHERE, panicked: true, ..Stepped::default() }
         })

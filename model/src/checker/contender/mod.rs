@@ -25,13 +25,13 @@ use super::intern::{Interner, Memo, content_hash};
 use super::search::panic_message;
 use super::small::Reached;
 use super::{Finding, FollowError, Space, counts, one_by_one};
+use crate::checker::panics::catch_quietly;
 use crate::event::Sink;
 use crate::history::Property;
 use crate::limits::Limits;
 use crate::setup::Setup;
 use crate::world::World;
 use lease_core::api::{DiskId, Mode, Task};
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 /// The approximate memory of one state of the contender, in bytes.
@@ -181,7 +181,7 @@ impl Contender {
         let (daemons, messages) = (Interner::new(), Interner::new());
         let mut start = State { contender: daemons.id(Daemon::default()), owner: Owner::default(), panicked: None };
         let formatted = World::new(Arc::clone(setup), Limits::BEYOND).disk(DiskId(0)).platter().clone();
-        let recorded = catch_unwind(AssertUnwindSafe(|| Promise::record(setup, plan, &formatted)));
+        let recorded = catch_quietly(|| Promise::record(setup, plan, &formatted));
         let promise = recorded.unwrap_or_else(|panic| {
             start.panicked = Some(messages.id(panic_message(&*panic)));
             Promise::default()
@@ -372,7 +372,7 @@ impl Space for Contender {
         let owner = self.owner_after(state, action)?;
         let Effect { contender, panicked } = self.effects.get_or((state.contender, state.owner.stage, action), |_| {
             let step = || self.canonical(self.contender_after(self.daemon(state), state.owner, action), self.forgets);
-            match catch_unwind(AssertUnwindSafe(step)) {
+            match catch_quietly(step) {
                 Ok(daemon) => Effect { contender: self.daemons.id(daemon), panicked: None },
                 Err(panic) => {
                     Effect { contender: state.contender, panicked: Some(self.messages.id(panic_message(&*panic))) }

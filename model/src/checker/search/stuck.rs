@@ -12,9 +12,9 @@
 use super::frontier::{Gauge, Stack};
 use super::outcome::{Path, Stop, panic_message};
 use super::{OnProgress, Options, Progress};
+use crate::checker::panics::catch_quietly;
 use crate::checker::table::Table;
 use crate::checker::{Space, StuckReason};
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// How many states share an entry in the index of transitions.
@@ -67,7 +67,7 @@ pub fn stuck_by_reason<S: Space>(
 ) -> (Stuck<S>, Vec<StuckGroup<S>>) {
     let gauge = Gauge::default();
     let mut graph = StateGraph::new(space);
-    let explored = catch_unwind(AssertUnwindSafe(|| graph.explore(&gauge, options, progress, stop)));
+    let explored = catch_quietly(|| graph.explore(&gauge, options, progress, stop));
     let stopped = explored.unwrap_or_else(|panic| Some(Stop::Broken(panic_message(&*panic))));
     let stopped = stopped.or_else(|| graph.spread(StateGraph::inherit_grant, stop));
     let stopped = stopped.or_else(|| graph.spread(StateGraph::inherit_reason, stop));

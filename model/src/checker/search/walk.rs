@@ -7,10 +7,10 @@ use super::frontier::{Block, Gauge, Pool, Stack};
 use super::outcome::{Found, Outcome, OwnerCounts, Path, Stop, panic_message};
 use super::{OnProgress, Options, Order, Progress};
 use crate::checker::intern::LocalCache;
+use crate::checker::panics::catch_quietly;
 use crate::checker::table::Table;
 use crate::checker::{Finding, Space};
 use std::collections::{BTreeMap, VecDeque};
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -211,7 +211,7 @@ impl<'a, S: Space> Search<'a, S> {
         let mut ends = self.ends();
         let path = |fingerprint: u64| {
             // A space that has panicked once may panic again.
-            catch_unwind(AssertUnwindSafe(|| self.path_to(fingerprint))).ok().flatten()
+            catch_quietly(|| self.path_to(fingerprint)).ok().flatten()
         };
         let findings = tally.findings.iter().map(|(finding, states)| Found {
             finding: *finding,
@@ -310,10 +310,14 @@ impl<'a, S: Space> Search<'a, S> {
 }
 
 fn run_in_threads<W: Send>(workers: &mut [W], run: &(dyn Fn(&mut W) + Sync)) {
-    /// Runs each job on a thread of its own, and waits for all. It is not generic, because the code that starts a
-    /// thread is large.
+    /// Runs all jobs side by side. The calling thread takes one, because the allocator reserves much address space for
+    /// each further thread. This is not generic, because the code that starts a thread is large.
     fn spawn_all(jobs: &mut dyn Iterator<Item = Box<dyn FnOnce() + Send + '_>>) {
-        std::thread::scope(|scope| jobs.for_each(|job| drop(scope.spawn(job))));
+        let Some(own) = jobs.next() else { return };
+        std::thread::scope(|scope| {
+            jobs.for_each(|job| drop(scope.spawn(job)));
+            own();
+        });
     }
     spawn_all(&mut workers.iter_mut().map(|worker| Box::new(move || run(worker)) as _));
 }
@@ -400,7 +404,7 @@ impl<'s, 'a, S: Space> Worker<'s, 'a, S> {
     /// expanded, and returns `false`.
     fn catch_panic(&mut self, part: impl FnOnce(&mut Self)) -> bool {
         // A panic leaves a state half expanded. That does no harm, because the result then does not count as complete.
-        let Err(panic) = catch_unwind(AssertUnwindSafe(|| part(self))) else { return true };
+        let Err(panic) = catch_quietly(|| part(self)) else { return true };
         self.search.halt(Stop::Broken(panic_message(&*panic)));
         self.search.ends().broken.get_or_insert(self.at);
         false

@@ -11,10 +11,10 @@ use super::summary::{Offer, Scratch};
 use super::{ALL_HOSTS, Action, Effect, HostStep, Key, Looks, State, Timed, ViolationKind, canon, host};
 use crate::checker::faults::PlannedFault;
 use crate::checker::intern::Ids;
+use crate::checker::panics::catch_quietly;
 use crate::checker::search;
 use lease_core::Engine;
 use lease_core::format::Sector;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::Ordering;
 
 impl Timed {
@@ -139,10 +139,10 @@ impl Timed {
         }
         let clock_second = setting.now(index).after(u64::from(what == HostStep::Tick));
         let mut machine = Machine::new(setting, index, self.host(state, index).clone(), before, clock_second, looks);
-        let outcome = catch_unwind(AssertUnwindSafe(|| {
+        let outcome = catch_quietly(|| {
             machine.run(what);
             canon::canonicalise_host(setting, index, &mut machine.host, clock_second);
-        }));
+        });
         match outcome {
             Ok(()) => {
                 let Machine { host, disk: Overlay { mut leases, mut resource, .. }, situations, .. } = machine;

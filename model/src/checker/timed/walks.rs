@@ -10,8 +10,8 @@ use super::setting::HOSTS;
 use super::{ALL_HOSTS, Action, HostStep, Looks, State, Timed, ViolationKind, canon};
 use crate::checker::Space;
 use crate::checker::intern::mix;
+use crate::checker::panics::catch_quietly;
 use lease_core::numbers::Second;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// The number of walks after a complete search.
 pub(super) const WALKS: u64 = 2;
@@ -132,7 +132,7 @@ impl Timed {
                 raw.step(self, &state, action);
                 raw.canonical(self)
             };
-            if catch_unwind(AssertUnwindSafe(raw_step)).ok() != Some(next) {
+            if catch_quietly(raw_step).ok() != Some(next) {
                 return Err(self.describe_action(&state, action));
             }
             (state, raw.ticked) = (next, next.ticked);

@@ -5,6 +5,10 @@ use super::Kind::{
     SecondsOrRange, Signed, Table, Tables, Text, Word,
 };
 use super::Missing::{Follows, Is, Means, Required};
+use super::usage::{
+    ALL, BALLOTS, CLUSTER, CONTENDER, DESCRIBES, LVM, MACHINES, Need, POOL, RUNS, TIMED, Usage, WITH_RESOURCE,
+    WITH_SANLOCK, WITH_TIME, WORLDS, expectation, fault, setting,
+};
 use super::{FAULT, Kind, Missing, OPEN, Row, Section};
 use crate::cluster::HOST_NAME_MAX;
 use crate::lvm::{GROUPS_MAX, LOCKSPACE_PREFIX, VOLUMES_MAX};
@@ -47,351 +51,357 @@ pub(super) const LEASES: Kind =
 pub(super) const FORMAT: Kind =
     Word(&[("sanlock-3", "Every release can use the area."), ("sanlock-5", "Older releases refuse the area.")]);
 pub(super) const OLDEST_FORMAT: Missing = Follows("the oldest format that has such leases", "\"sanlock-3\"");
+const OF_PROCESSES: Usage = setting(RUNS).needs(Need::Processes);
 
 /// All sections, in the order of the manual.
 pub static SECTIONS: &[Section] = sections! {
     "file" in [""] {
         /// The number of hosts, and the settings that they share.
-        "cluster": Table("cluster"), USUAL;
+        "cluster": Table("cluster"), USUAL, setting(ALL);
         /// One host, with settings of its own.
-        "host": Tables("host", HOSTS_MAX), Means("the hosts of `[cluster]`");
+        "host": Tables("host", HOSTS_MAX), Means("the hosts of `[cluster]`"), setting(ALL);
         /// The sizes of sectors and areas.
-        "disk": Table("disk"), USUAL;
+        "disk": Table("disk"), USUAL, setting(ALL & !CLUSTER);
         /// A shared disk, and how it fails.
-        "storage": Tables("storage", DISKS_MAX), Means("one, named `SD1`");
+        "storage": Tables("storage", DISKS_MAX), Means("one, named `SD1`"), setting(ALL);
         /// A lockspace, in which hosts renew their host ids.
-        "lockspace": Tables("lockspace", LOCKSPACES_MAX), Means("one, named `LS`");
+        "lockspace": Tables("lockspace", LOCKSPACES_MAX), Means("one, named `LS`"),
+            setting(WITH_SANLOCK | POOL).needs(Need::SearchedLockspace);
         /// A resource, for whose lease the hosts compete.
-        "resource": Tables("resource", RESOURCES_MAX), Means("one, named `R1`");
+        "resource": Tables("resource", RESOURCES_MAX), Means("one, named `R1`"), setting(ALL & !CLUSTER);
         // Events refer to an index by its number, which must fit into a byte.
         /// A resource index: sanlock's directory of resources on the disk.
-        "index": Tables("index", 200), NONE;
+        "index": Tables("index", 200), NONE, setting(RUNS);
         /// A record that is on a disk before the run.
-        "record": Tables("record", 10_000), NONE;
+        "record": Tables("record", 10_000), NONE, setting(RUNS);
         /// What client processes and administrators do by themselves.
-        "workload": Table("workload"), USUAL;
+        "workload": Table("workload"), USUAL, setting(RUNS);
         /// Faults that happen again and again, at random.
-        "faults": Table("faults"), Means("no faults");
+        "faults": Table("faults"), Means("no faults"), setting(ALL);
         /// How many faults of each kind a run may have.
-        "limits": Table("limits"), USUAL;
+        "limits": Table("limits"), USUAL, setting(RUNS);
         /// Something that happens once, at a time that you choose.
-        "event": Tables("event", 50_000), NONE;
+        "event": Tables("event", 50_000), NONE, fault(RUNS);
         /// A virtual machine (VM).
-        "vm": Tables("vm", VMS_MAX), NONE;
+        "vm": Tables("vm", VMS_MAX), NONE, setting(RUNS | MACHINES | CLUSTER | POOL);
         /// The manager that starts the VMs.
-        "manager": Table("manager"), USUAL;
+        "manager": Table("manager"), USUAL, setting(RUNS | CLUSTER).needs(Need::Vms);
         /// oVirt's storage pool, with its pool manager (SPM).
-        "pool": Table("pool"), Means("no pool");
+        "pool": Table("pool"), Means("no pool"), setting(RUNS | POOL);
         /// A manager that itself runs in a VM.
-        "hosted_engine": Table("hosted_engine"), Means("the manager runs outside the cluster");
+        "hosted_engine": Table("hosted_engine"), Means("the manager runs outside the cluster"), setting(RUNS);
         /// A shared volume group of LVM, in place of lockspaces and resources.
-        "volume_group": Tables("volume_group", GROUPS_MAX), NONE;
+        "volume_group": Tables("volume_group", GROUPS_MAX), NONE, setting(RUNS | LVM);
         /// A logical volume of such a group.
-        "volume": Tables("volume", VOLUMES_MAX), NONE;
+        "volume": Tables("volume", VOLUMES_MAX), NONE, setting(RUNS | LVM);
         /// The length of a run, and its profile.
-        "run": Table("run"), USUAL;
+        "run": Table("run"), USUAL, setting(ALL);
         /// The result that a gate expects.
-        "expect": Table("expect"), USUAL;
+        "expect": Table("expect"), USUAL, setting(ALL);
         /// Single fixes that are switched on or off in a profile.
-        "behaviours": Table("behaviours"), USUAL;
+        "behaviours": Table("behaviours"), USUAL, setting(ALL & !CLUSTER);
         /// The real cluster that the scenario stands for.
-        "site": Table("site"), USUAL;
+        "site": Table("site"), USUAL, DESCRIBES;
         /// The clock and the outages of a real incident that the scenario replays.
-        "incident": Table("incident"), Means("no incident");
+        "incident": Table("incident"), Means("no incident"), DESCRIBES;
         /// A small world for model checking, in place of random runs.
-        "check": Table("check"), Means("the scenario is simulated");
+        "check": Table("check"), Means("the scenario is simulated"), setting(WORLDS);
     }
 
     "cluster" in ["cluster"] {
         /// The number of hosts. If the file has `[[host]]` tables, this must be their number.
-        "hosts": Number(1, HOSTS_MAX as u64), Follows("3, or the number of `[[host]]` tables", "3");
+        "hosts": Number(1, HOSTS_MAX as u64), Follows("3, or the number of `[[host]]` tables", "3"), setting(ALL);
         /// The release of LVM on all hosts, from 2.03.16 to 2.03.42, in a file with a `[[volume_group]]`. Choices of
         /// `lock_args` and verbs that this release lacks are refused.
-        "lvm": Text("a release of LVM"), Is("\"2.03.42\"");
+        "lvm": Text("a release of LVM"), Is("\"2.03.42\""), setting(RUNS | LVM);
         /// multipath's setting, for each `[[storage]]` of that kind that states neither this key nor `fails_after`.
-        "no_path_retry": Text(retries::VALUES), Is("16");
+        "no_path_retry": Text(retries::VALUES), Is("16"), setting(RUNS).needs(Need::QueuedIo);
     }
     "hosts" in ["cluster", "host"] {
         /// How long sanlock waits for one I/O (its option `-o`). Nearly all times of a lease follow from it. With
         /// `beyond = true` it may also be 1 or 2.
-        "io_timeout": SecondsOrRange(3, 255), Is("10");
+        "io_timeout": SecondsOrRange(3, 255), Is("10"), setting(WITH_TIME).needs(Need::FollowingLockspace);
         /// The time from the watchdog's last ping to the reset of the host. Hosts may have different values only with
         /// `beyond = true`. With `watchdog = false`, the host joins without its watchdog, as sanlock 5 can. That needs
         /// leases without a timeout, or `beyond = true`.
-        "watchdog": SecondsOrRange(2, 600), Is("60");
+        "watchdog": SecondsOrRange(2, 600), Is("60"), setting(WITH_SANLOCK | LVM).needs(Need::TimeForNumber);
         /// How well the watchdog device works. All words but `exact` need `beyond = true`.
         "device": Word(&[
             ("exact", "The device resets the host on time."),
             ("late", "The device resets the host after twice its timeout."),
             ("broken", "The device never resets the host."),
             ("frozen", "The device stands still while its host is paused."),
-        ]), Is("\"exact\"");
+        ]), Is("\"exact\""), fault(RUNS | TIMED);
         /// Whether sanlock uses a watchdog. `false` needs `beyond = true`.
-        "use_watchdog": Flag, Is("true");
+        "use_watchdog": Flag, Is("true"), fault(RUNS | BALLOTS | TIMED | LVM).needs(Need::SilentHosts);
         /// The time between two tests by wdmd, the daemon that pings the watchdog.
-        "test_interval": Seconds(1, 600), Is("10");
+        "test_interval": Seconds(1, 600), Is("10"), setting(RUNS | TIMED);
         /// How long sanlock sends SIGTERM to the users of a lost lease before it sends SIGKILL.
-        "kill_grace": Seconds(0, 600), Is("40");
+        "kill_grace": Seconds(0, 600), Is("40"), setting(WITH_TIME);
         /// How much faster than true time the host's clock runs, in parts per million. With `beyond = true` the limit
         /// is 500,000 in both directions.
-        "drift_ppm": Signed(200), Is("0");
+        "drift_ppm": Signed(200), Is("0"), fault(RUNS);
         /// What the host's clock shows at the start of a run, at least `"1000s"`. The key has an effect only in
         /// `[[host]]`.
-        "clock": Duration, Means("another value for each host");
+        "clock": Duration, Means("another value for each host"), setting(RUNS).needs(Need::SingleHost);
         /// How many commands a daemon carries out at once.
-        "workers": Number(1, 64), Follows("8, or 1 with `[check]`", "8");
+        "workers": Number(1, 64), Follows("8, or 1 with `[check]`", "8"), setting(WITH_TIME);
         /// How long a renewal waits for the late read of the previous renewal.
-        "read_extend": Seconds(0, 600), Means("the io_timeout");
+        "read_extend": Seconds(0, 600), Means("the io_timeout"), setting(WITH_TIME);
         /// When the host is switched on.
-        "starts": Duration, Is("\"0s..20s\"");
+        "starts": Duration, Is("\"0s..20s\""), setting(RUNS);
         /// The release of sanlock with which the host starts, for a cluster that is being upgraded. Under `hardened`,
         /// a host with 3.8.5 has all fixes, but not the formats of sanlock 5.
-        "release": Word(&[("3.8.5", ""), ("5.1.1", "")]), Means("that of the profile of the run");
+        "release": Word(&[("3.8.5", ""), ("5.1.1", "")]), Means("that of the profile of the run"),
+            setting(WITH_SANLOCK);
     }
     "host" in ["host"] {
         /// What the file, traces and all output call this host. A label has at most 255 bytes, and no control
         /// characters or invisible characters. If the file refers to hosts by their `name`, the name is the default.
-        "label": Text("a text"), Follows("`A` to `Z`, then `H27` and so on", "\"A\"");
+        "label": Text("a text"), Follows("`A` to `Z`, then `H27` and so on", "\"A\""), DESCRIBES;
         /// The host id: the number of the host's sector in a lockspace. An area with 4096-byte sectors has space for
         /// only 250 host ids per MiB.
-        "id": Number(1, 2_000), Follows("1, 2 and so on", "1");
+        "id": Number(1, 2_000), Follows("1, 2 and so on", "1"), setting(WITH_SANLOCK | LVM);
         /// The lockspaces in which the host has another host id than `id`, as in `{ "vgb" = 30 }`.
-        "ids": Map("host ids by lockspace"), Is("{}");
+        "ids": Map("host ids by lockspace"), Is("{}"), setting(WITH_SANLOCK | LVM);
         /// The host name, which sanlock writes to the disk.
-        "name": Name(HOST_NAME_MAX), Follows("`hostA`, `hostB` and so on", "\"hostA\"");
+        "name": Name(HOST_NAME_MAX), Follows("`hostA`, `hostB` and so on", "\"hostA\""), DESCRIBES;
         /// How often the host has joined before the run.
-        "generation": Number(0, 1 << 60), Is("0");
+        "generation": Number(0, 1 << 60), Is("0"), setting(RUNS | CONTENDER);
         /// The profile of this host, if it differs from that of the run. Use it for a cluster of mixed versions.
-        "profile": Word(&[("sanlock_3_8_5", ""), ("sanlock_5_1", ""), ("hardened", "")]), Means("the profile of the run");
+        "profile": Word(&[("sanlock_3_8_5", ""), ("sanlock_5_1", ""), ("hardened", "")]), Means("the profile of the run"),
+            setting(WITH_SANLOCK | LVM);
     }
 
     "disk" in ["disk"] {
         /// The size of a sector, in bytes.
-        "sector": SECTOR, Is("\"512\"");
+        "sector": SECTOR, Is("\"512\""), setting(ALL & !CLUSTER);
         /// The size of the area of one lockspace or resource. 512-byte sectors allow only `"1M"`.
-        "align": ALIGN, Follows("`\"1M\"`, or `\"8M\"` with 4096-byte sectors", "\"1M\"");
+        "align": ALIGN, Follows("`\"1M\"`, or `\"8M\"` with 4096-byte sectors", "\"1M\""), setting(ALL & !CLUSTER);
     }
     "storage" in ["storage"] {
         /// The name by which other tables refer to this disk.
-        "name": Text("a text"), Follows("`SD1`, `SD2` and so on", "\"SD1\"");
+        "name": Text("a text"), Follows("`SD1`, `SD2` and so on", "\"SD1\""), DESCRIBES;
         /// How the I/O of VMs fails while the path to the disk is cut.
         "kind": Word(&[
             ("multipath", "All waiting I/O fails at one moment, `fails_after` after the loss of the path."),
             ("nfs", "Each I/O fails by itself, `fails_after` after it was issued."),
             ("hard", "I/O never fails. It waits until the path is back."),
-        ]), Is("\"multipath\"");
+        ]), Is("\"multipath\""), setting(RUNS).needs(Need::QueuedIo);
         /// How long the I/O of a VM waits for a lost path before it fails.
-        "fails_after": Duration, Follows("`\"80s..90s\"`, or `\"60s\"` for `nfs`", "\"80s..90s\"");
+        "fails_after": Duration, Follows("`\"80s..90s\"`, or `\"60s\"` for `nfs`", "\"80s..90s\""),
+            setting(RUNS).needs(Need::FailingIo);
         /// multipath's setting, in place of `fails_after`: how long the I/O of VMs and volumes waits for a lost path.
         /// Each retry takes 5 s, as with `polling_interval 5`, and multipath needs up to 10 s more. `"fail"` is 0, and
         /// `"queue"` waits until the path is back.
-        "no_path_retry": Text(retries::VALUES), Follows("as in `[cluster]`", "16");
+        "no_path_retry": Text(retries::VALUES), Follows("as in `[cluster]`", "16"), setting(RUNS).needs(Need::QueuedIo);
         /// With `kind = "nfs"`, the mount option of this name, in tenths of a second. The mount options stand in place
         /// of `fails_after`. If a file has one of them, the others are those of vdsm.
-        "timeo": Number(10, 6000), Means("100 beside another mount option");
+        "timeo": Number(10, 6000), Means("100 beside another mount option"), setting(RUNS);
         /// The mount option of this name. On a soft mount, the I/O of a VM fails after `timeo` × (`retrans` + 1).
-        "retrans": Number(1, 100), Means("3 beside another mount option");
+        "retrans": Number(1, 100), Means("3 beside another mount option"), setting(RUNS);
         /// Whether the mount is soft, so that I/O fails at some time.
-        "soft": Flag, Means("`true` beside another mount option");
+        "soft": Flag, Means("`true` beside another mount option"), setting(RUNS);
         /// Whether the mount is hard, so that I/O waits until the path is back.
-        "hard": Flag, Means("the opposite of `soft`");
+        "hard": Flag, Means("the opposite of `soft`"), setting(RUNS);
         /// The version of NFS.
         "vers": Word(&[
             ("3", "Each I/O fails when its own time is over."),
             ("4.2", "No I/O fails in the first 90 s of an outage. One whose time is over by then waits as long again."),
-        ]), Means("`\"3\"` beside another mount option");
+        ]), Means("`\"3\"` beside another mount option"), setting(RUNS);
         /// How long a host needs to use the storage again when a cut is over, as for iSCSI's new login. Until then its
         /// path hangs, and a further cut continues the outage.
-        "reconnect": Duration, Means("no time, or `\"0s..10s\"` with mount options");
+        "reconnect": Duration, Means("no time, or `\"0s..10s\"` with mount options"), setting(RUNS);
     }
     "lockspace" in ["lockspace"] {
         /// The name of the lockspace.
-        "name": AREA_NAME, Follows("`LS`, `LS2` and so on", "\"LS\"");
+        "name": AREA_NAME, Follows("`LS`, `LS2` and so on", "\"LS\""), DESCRIBES;
         /// The disk that has the lockspace and its resources.
-        "storage": STORAGE, FIRST_STORAGE;
+        "storage": STORAGE, FIRST_STORAGE, setting(ALL);
         /// The io_timeout with which all hosts join this lockspace, in seconds. `--set io_timeout` does not change it.
-        "io_timeout": Number(3, 255), Means("that of each host");
+        "io_timeout": Number(3, 255), Means("that of each host"), setting(WITH_TIME);
         /// The kind of lease of the lockspace and its resources.
-        "leases": LEASES, Is("\"classic\"");
+        "leases": LEASES, Is("\"classic\""), setting(WITH_SANLOCK);
         /// Whether the leases of a silent host expire. If not, they stay until another host marks it dead.
-        "timeout": Flag, Is("true");
+        "timeout": Flag, Is("true"), setting(WITH_SANLOCK);
         /// The release whose format the lockspace and its resources have.
-        "format": FORMAT, OLDEST_FORMAT;
+        "format": FORMAT, OLDEST_FORMAT, setting(WITH_SANLOCK);
     }
     "resource" in ["resource"] {
         /// The name of the resource.
-        "name": AREA_NAME, Follows("`R1`, `R2` and so on", "\"R1\"");
+        "name": AREA_NAME, Follows("`R1`, `R2` and so on", "\"R1\""), DESCRIBES;
         /// The lockspace to which the resource belongs.
-        "lockspace": LOCKSPACE, FIRST_LOCKSPACE;
+        "lockspace": LOCKSPACE, FIRST_LOCKSPACE, setting(WITH_RESOURCE | POOL);
         /// The highest host id that may take part in a ballot. 0 means as many as the area has space for. A number
         /// below the id of some host needs `beyond = true`.
-        "num_hosts": Number(0, 2_000), Is("0");
+        "num_hosts": Number(0, 2_000), Is("0"), setting(WITH_RESOURCE);
         /// How often the resource was acquired before the run.
-        "version": Number(0, 1 << 60), Is("0");
+        "version": Number(0, 1 << 60), Is("0"), setting(RUNS | CONTENDER);
     }
     "area" in ["lockspace", "resource"] {
         /// The size of this area's sectors. They must not be smaller than those of `[disk]`.
-        "sector": SECTOR, Follows("as in `[disk]`", "\"512\"");
+        "sector": SECTOR, Follows("as in `[disk]`", "\"512\""), setting(WITH_SANLOCK).needs(Need::SearchedArea);
         /// The size of this area. If the table states only `sector`, the size is `"1M"` for 512-byte sectors and `"8M"`
         /// for 4096-byte sectors.
-        "align": ALIGN, Follows("as in `[disk]`", "\"1M\"");
+        "align": ALIGN, Follows("as in `[disk]`", "\"1M\""), setting(WITH_SANLOCK).needs(Need::SearchedArea);
         /// The byte at which the area begins, a multiple of `align`. No two areas may overlap, even on different disks.
-        "offset": Number(0, 1 << 40), Means("behind the areas before it");
+        "offset": Number(0, 1 << 40), Means("behind the areas before it"),
+            setting(WITH_SANLOCK).needs(Need::SearchedArea);
     }
     "record" in ["record"] {
         /// The resource whose leader this is.
-        "resource": RESOURCE, Means("the record is a delta lease");
+        "resource": RESOURCE, Means("the record is a delta lease"), setting(RUNS);
         /// The host id of the owner, or of the last one. A delta lease is in the sector of this host id.
-        "id": Number(1, 2_000), Means("a leader that never had an owner");
+        "id": Number(1, 2_000), Means("a leader that never had an owner"), setting(RUNS);
         /// The generation of that owner.
-        "generation": Number(1, 1 << 60), Is("1");
+        "generation": Number(1, 1 << 60), Is("1"), setting(RUNS);
         /// The second of the owner's clock in which it wrote the record. 0 means that the record is free.
-        "stamp": Number(0, 1 << 60), Is("0");
+        "stamp": Number(0, 1 << 60), Is("0"), setting(RUNS);
         /// The minor version of the format. Below 4, a record does not state the size of its area, which must then be
         /// the usual one.
-        "minor": Number(0, 65_535), Is("4");
+        "minor": Number(0, 65_535), Is("4"), setting(RUNS);
         /// For a leader: whether its last owner still shares the lease. The leader itself is then free.
-        "shared": Flag, NO;
+        "shared": Flag, NO, setting(RUNS);
         /// For a delta lease: its lockspace.
-        "lockspace": LOCKSPACE, FIRST_LOCKSPACE;
+        "lockspace": LOCKSPACE, FIRST_LOCKSPACE, setting(RUNS);
         /// For a delta lease: the host name of its owner.
-        "name": Name(HOST_NAME_MAX), Is("\"earlier-host\"");
+        "name": Name(HOST_NAME_MAX), Is("\"earlier-host\""), setting(RUNS);
         /// For a delta lease: the io_timeout of its owner, in seconds. 0 means that the record states none.
-        "io_timeout": Number(0, 255), Is("10");
+        "io_timeout": Number(0, 255), Is("10"), setting(RUNS);
         /// For a delta lease: the last event that its owner has sent.
-        "event": Number(0, OPEN), Is("0");
+        "event": Number(0, OPEN), Is("0"), setting(RUNS);
     }
     "index" in ["index"] {
         /// The lockspace to which the index belongs.
-        "lockspace": LOCKSPACE, FIRST_LOCKSPACE;
+        "lockspace": LOCKSPACE, FIRST_LOCKSPACE, setting(RUNS);
         /// How many resources the index has space for.
-        "max_resources": Number(1, 64), Is("8");
+        "max_resources": Number(1, 64), Is("8"), setting(RUNS);
     }
 
     "workload" in ["workload"] {
         /// The number of client processes on each host. In a file with a `[[vm]]` it must be 0.
-        "processes": NumberOrRange(0, 16), Follows("2, or 0 with `[[vm]]`", "2");
+        "processes": NumberOrRange(0, 16), Follows("2, or 0 with `[[vm]]`", "2"), setting(RUNS);
         /// Which resource a process asks for.
         "style": Word(&[
             ("contend", "Any resource, chosen at random each time."),
             ("failover", "Its own resource in half of the cases, and otherwise any. So the resources of a lost host \
                 find new owners."),
             ("own", "Always the same resource. No other process wants it if there are enough resources."),
-        ]), Is("\"contend\"");
+        ]), Is("\"contend\""), OF_PROCESSES;
         /// The connection on which a process acquires, converts, releases and lists its leases.
         "connection": Word(&[
             ("second", "A new one for each request, as `sanlock client acquire -p` has. sanlock sees the end of the \
                 process at any time."),
             ("registered", "The one that stands for the life of the process, as with lvmlockd. sanlock sees the end \
                 of the process only after the request that it has read."),
-        ]), Follows("`\"second\"`, or `\"registered\"` with `[[volume_group]]`", "\"second\"");
+        ]), Follows("`\"second\"`, or `\"registered\"` with `[[volume_group]]`", "\"second\""), setting(RUNS);
         /// Whether a host asks for no lease after a join until `sanlock client host_status` lists it, with its
         /// io_timeout, on every joined host, itself included. An event that acquires then happens later.
-        "waits_until_listed": Flag, Is("false");
+        "waits_until_listed": Flag, Is("false"), OF_PROCESSES;
         /// How long a process holds a lease.
-        "hold": Duration, Is("\"0s..30s\"");
+        "hold": Duration, Is("\"0s..30s\""), OF_PROCESSES;
         /// The pause between a release and the next acquire.
-        "idle": Duration, Is("\"0s..10s\"");
+        "idle": Duration, Is("\"0s..10s\""), OF_PROCESSES;
         /// The pause after a refusal.
-        "retry": Duration, Is("\"500ms..5s\"");
+        "retry": Duration, Is("\"500ms..5s\""), setting(RUNS).needs(Need::ProcessesOrVolumes);
         /// The pause until a new process takes the place of one that has ended.
-        "respawn": Duration, Is("\"100ms..10s\"");
+        "respawn": Duration, Is("\"100ms..10s\""), OF_PROCESSES;
         /// The time from SIGTERM to the end of a process.
-        "term_exit": Duration, Is("\"10ms..10s\"");
+        "term_exit": Duration, Is("\"10ms..10s\""), setting(RUNS);
         /// The time from SIGKILL to the end of a process.
-        "kill_exit": Duration, Is("\"1ms..1s\"");
+        "kill_exit": Duration, Is("\"1ms..1s\""), setting(RUNS);
         /// How long a process goes on working after its daemon has died.
-        "orphan_exit": Duration, Is("\"0s..300s\"");
+        "orphan_exit": Duration, Is("\"0s..300s\""), setting(RUNS);
         /// The pause until a host joins its lockspaces, after its daemon has started or after it has left.
-        "rejoin": Duration, Is("\"100ms..10s\"");
+        "rejoin": Duration, Is("\"100ms..10s\""), setting(RUNS);
         /// The time until a host boots after its watchdog has reset it.
-        "reboot": Duration, Is("\"20s..120s\"");
+        "reboot": Duration, Is("\"20s..120s\""), setting(RUNS);
         /// The pause between two questions of an administrator to the daemon. `"0s"` means no questions.
-        "inquire": Duration, Is("\"20s..60s\"");
+        "inquire": Duration, Is("\"20s..60s\""), setting(RUNS);
         /// The pause between two operations on the first `[[index]]`. `"0s"` means no operations.
-        "index": Duration, Is("\"0s\"");
+        "index": Duration, Is("\"0s\""), setting(RUNS).needs(Need::Index);
     }
     "workload-rates" in ["workload"] {
         /// A process releases a lease at the moment at which it got it.
-        "zero_hold_one_in": ANY, Is("8");
+        "zero_hold_one_in": ANY, Is("8"), OF_PROCESSES;
         /// An acquire asks for a shared lease.
-        "shared_one_in": ANY, Is("0");
+        "shared_one_in": ANY, Is("0"), OF_PROCESSES;
         /// A process converts the lease that it holds to the other mode.
-        "convert_one_in": ANY, Is("0");
+        "convert_one_in": ANY, Is("0"), OF_PROCESSES;
         /// An acquire uses the lock value block (LVB), a value that each owner hands on to the next.
-        "value_one_in": ANY, Is("0");
+        "value_one_in": ANY, Is("0"), OF_PROCESSES;
         /// A lease outlives its process.
-        "persistent_one_in": ANY, Is("0");
+        "persistent_one_in": ANY, Is("0"), OF_PROCESSES;
         /// An acquire does not wait for an owner that may be dead.
-        "nowait_one_in": ANY, Is("0");
+        "nowait_one_in": ANY, Is("0"), OF_PROCESSES;
         /// An acquire is only for the version that the process knows.
-        "version_one_in": ANY, Is("0");
+        "version_one_in": ANY, Is("0"), OF_PROCESSES;
         /// After a refusal, the process sends the owner a request for the lease.
-        "request_one_in": ANY, Is("0");
+        "request_one_in": ANY, Is("0"), OF_PROCESSES;
         /// An administrator sends an event to another host, in place of a question.
-        "event_one_in": ANY, Is("0");
+        "event_one_in": ANY, Is("0"), setting(RUNS);
         /// A process names a program that sanlock runs in place of sending SIGTERM.
-        "killpath_one_in": ANY, Is("0");
+        "killpath_one_in": ANY, Is("0"), OF_PROCESSES;
         /// A process tells sanlock not to send it SIGTERM, SIGKILL or both.
-        "restrict_one_in": ANY, Is("0");
+        "restrict_one_in": ANY, Is("0"), OF_PROCESSES;
     }
 
     "faults" in ["faults"] {
         /// How long an I/O without a fault takes.
-        "latency": Duration, Is("\"200us..20ms\"");
+        "latency": Duration, Is("\"200us..20ms\""), setting(RUNS);
         /// Which of the listed faults a run has. Some bugs show only if few faults happen often.
         "mix": Word(&[
             ("uniform", "Every listed fault is enabled in every run."),
             ("swarm", "A random half of the listed faults is enabled in each run, and their rates vary."),
             ("turns", "Even seeds are `uniform`, and odd seeds are `swarm`."),
-        ]), Is("\"turns\"");
+        ]), Is("\"turns\""), setting(RUNS);
     }
     "fault" in [FAULT] {
         /// For a timed fault, the mean time between two occurrences in the cluster. It must not be zero.
-        "every": Duration, Is("\"60s..600s\"");
+        "every": Duration, Is("\"60s..600s\""), setting(RUNS);
         /// For any other fault, the number of I/Os or occasions per fault. A smaller number means more faults.
-        "one_in": NumberOrRange(1, OPEN), Follows("see each group below", "\"20..400\"");
+        "one_in": NumberOrRange(1, OPEN), Follows("see each group below", "\"20..400\""), setting(RUNS);
         /// The duration of the fault. Each fault below says what takes so long.
-        "lasts": Duration, Means("see each fault below");
+        "lasts": Duration, Means("see each fault below"), setting(RUNS);
         /// The hosts to which the fault may happen. `ghost-lands` ignores this key.
-        "hosts": List("labels of hosts"), Means("all hosts");
+        "hosts": List("labels of hosts"), Means("all hosts"), setting(RUNS).needs(Need::ChoiceOfHost);
         /// The only profile under which the fault happens. The key exists for files of earlier versions, and draws a
         /// warning: a fault that spares one profile makes a comparison unfair.
-        "only": PROFILE, Means("all profiles");
+        "only": PROFILE, Means("all profiles"), setting(RUNS);
     }
     "limits" in ["limits"] {
         /// Power losses. Resets by the watchdog do not count.
-        "crashes": COUNT, UNLIMITED;
+        "crashes": COUNT, UNLIMITED, setting(RUNS);
         /// Killed sanlock daemons.
-        "daemon_kills": COUNT, UNLIMITED;
+        "daemon_kills": COUNT, UNLIMITED, setting(RUNS);
         /// Killed wdmd daemons.
-        "wdmd_kills": COUNT, UNLIMITED;
+        "wdmd_kills": COUNT, UNLIMITED, setting(RUNS);
         /// Stalls of a thread, a process, a daemon, wdmd or a host.
-        "stalls": COUNT, UNLIMITED;
+        "stalls": COUNT, UNLIMITED, setting(RUNS);
         /// Changes of a path to any state but open, and revoked access.
-        "cuts": COUNT, UNLIMITED;
+        "cuts": COUNT, UNLIMITED, setting(RUNS);
         /// I/Os that end with an error, or transfer too few bytes.
-        "errors": COUNT, UNLIMITED;
+        "errors": COUNT, UNLIMITED, setting(RUNS);
         /// Ghost writes: writes that land after their host was reset or their daemon was killed.
-        "ghosts": COUNT, UNLIMITED;
+        "ghosts": COUNT, UNLIMITED, setting(RUNS);
         /// Writes that land torn.
-        "torn": COUNT, UNLIMITED;
+        "torn": COUNT, UNLIMITED, setting(RUNS);
         /// Jumps of a clock, stops of a clock, and changes of its rate.
-        "clock_faults": COUNT, UNLIMITED;
+        "clock_faults": COUNT, UNLIMITED, setting(RUNS);
         /// Flipped bits, misdirected writes, outdated reads, rollbacks, split disks, edits, and writes that are torn
         /// inside 512 bytes.
-        "damage": COUNT, Means("0, or no limit with `beyond = true`");
+        "damage": COUNT, Means("0, or no limit with `beyond = true`"), setting(RUNS);
         /// Clients that close their connection and go on working.
-        "hangups": COUNT, UNLIMITED;
+        "hangups": COUNT, UNLIMITED, setting(RUNS);
     }
 
     "event" in ["event"] {
         /// What happens: one of the verbs below, or a request as a trace writes it.
-        "do": Text("a verb"), Required;
+        "do": Text("a verb"), Required, setting(RUNS);
         /// The host to which it happens. The tables of verbs say whether a verb needs one.
-        "host": HOST, Means("see each verb");
+        "host": HOST, Means("see each verb"), setting(RUNS);
         /// How long after the start of the run it happens, or how long after the moment that `after` names.
-        "at": Duration, Follows("`\"0s\"` with `after`, and otherwise required", "\"0s\"");
+        "at": Duration, Follows("`\"0s\"` with `after`, and otherwise required", "\"0s\""), setting(RUNS);
         /// The moment of the run from which `at` counts.
         "after": Word(&[
             ("join", "A host has joined a lockspace."),
@@ -409,246 +419,249 @@ pub static SECTIONS: &[Section] = sections! {
             ("up", "A host has booted."),
             ("vm-up", "The CPUs of a VM have started."),
             ("spm-write", "The pool manager is between two writes of a task."),
-        ]), Means("the start of the run");
+        ]), Means("the start of the run"), setting(RUNS);
         /// The host on which that moment must happen. Needs `after`.
-        "of": HOST, Means("any host");
+        "of": HOST, Means("any host"), setting(RUNS);
         /// Which of these moments is meant, counted from 1. Needs `after`.
-        "nth": Number(1, 1_000_000), Is("1");
+        "nth": Number(1, 1_000_000), Is("1"), setting(RUNS);
         /// How long the effect lasts, if the verb has an effect that can end.
-        "lasts": Duration, Means("until another event ends it, unless the verb says otherwise");
+        "lasts": Duration, Means("until another event ends it, unless the verb says otherwise"), setting(RUNS);
         /// The procedure that this event is a part of, in a file with a `[[volume_group]]`. The simulator ignores the
         /// key. Emulated hosts run the procedure's commands once, at a host's first such event, in place of all its
         /// events that name the procedure.
-        "procedure": Text("name of a procedure"), Means("emulated hosts repeat the event itself");
+        "procedure": Text("name of a procedure"), Means("emulated hosts repeat the event itself"), DESCRIBES;
     }
 
     "vm" in ["vm"] {
         /// The name of the VM.
-        "name": Name(47), Follows("`vm1`, `vm2` and so on", "\"vm1\"");
+        "name": Name(47), Follows("`vm1`, `vm2` and so on", "\"vm1\""), DESCRIBES;
         /// The host on which the VM starts first.
-        "on": HOST, FIRST_HOST;
+        "on": HOST, FIRST_HOST, setting(RUNS | CLUSTER);
         /// The storage that has the VM's disk.
-        "storage": STORAGE, FIRST_STORAGE;
+        "storage": STORAGE, FIRST_STORAGE, setting(ALL);
         /// The resource that is the VM's lease.
-        "lease": RESOURCE, Means("no lease");
+        "lease": RESOURCE, Means("no lease"), setting(RUNS | MACHINES | POOL);
         /// Whether the manager only watches the VM and never starts it. All other VMs are highly available.
-        "external": Flag, NO;
+        "external": Flag, NO, setting(RUNS);
         /// Of the VMs that are down, those with a higher priority start first. The others wait for them.
-        "priority": Number(1, 100), Is("1");
+        "priority": Number(1, 100), Is("1"), setting(RUNS);
         /// How long after a loss the VM must run again, neither earlier nor later, as in `"120s..165s"`. A run that
         /// misses this violates the rule I-UP. `"0s"` means that the VM must not be interrupted. For a VM with a
         /// lease, the time is not tested under the profile `without_leases`.
-        "restart_within": DurationOrFormula, Means("any time");
+        "restart_within": DurationOrFormula, Means("any time"), expectation(RUNS).needs(Need::Leases);
         /// What happens to a VM that an I/O error has stopped. A VM with a lease always behaves as with `kill`.
         "resume": Word(&[
             ("auto", "The VM goes on when its storage returns."),
             ("leave", "The VM stays stopped."),
             ("kill", "The VM goes on when its storage returns, but is ended if it was stopped for more than 8 times \
                 the io_timeout."),
-        ]), Is("\"auto\"");
+        ]), Is("\"auto\""), setting(RUNS).needs(Need::NoLease);
     }
     "volume-group" in ["volume_group"] {
         /// The name of the group. Its lockspace is `lvm_` and this name.
-        "name": Name(format::Name::LENGTH - LOCKSPACE_PREFIX.len()), Follows("`vg0`, `vg1` and so on", "\"vg0\"");
+        "name": Name(format::Name::LENGTH - LOCKSPACE_PREFIX.len()), Follows("`vg0`, `vg1` and so on", "\"vg0\""),
+            DESCRIBES;
         /// The storage that has the group's locks and its metadata.
-        "storage": STORAGE, FIRST_STORAGE;
+        "storage": STORAGE, FIRST_STORAGE, setting(RUNS | LVM);
         /// The choices of `vgchange --setlockargs`, with commas between them. `persist`: hosts fence each other by
         /// persistent reservations. `notimeout`: the locks of a failed host do not expire. `nowatchdog`, only with
         /// `notimeout`: a host that has lost its storage is not reset. `caw`: compare-and-write leases. Each of them
         /// needs sanlock 5. `nocaw`: classic leases. Without `caw` or `nocaw`, a group has compare-and-write leases
         /// under `sanlock_5_1`, and classic ones if any host has 3.8.5. Under `hardened` it has those of sanlock 5 if
         /// the scenario needs that release or names its profile.
-        "lock_args": Text("words with commas between them"), Is("\"\"");
+        "lock_args": Text("words with commas between them"), Is("\"\""), setting(RUNS | LVM);
         /// Whether `lvmlockctl_kill_command` is set. When sanlock runs the kill path, the command makes the volumes
         /// unwritable as soon as their writes have ended, and lvmlockd drops the locks. Without it, the volumes stay
         /// active. With `notimeout`, sanlock runs the kill path only when the host finds that it was marked dead.
-        "kill_command": Flag, NO;
+        "kill_command": Flag, NO, setting(RUNS | LVM);
         /// How long the kill command takes, apart from its wait for writes.
-        "kill_command_takes": Duration, Is("\"1s..5s\"");
+        "kill_command_takes": Duration, Is("\"1s..5s\""), setting(RUNS).needs(Need::KillCommand);
         /// Whether lvmlockd runs with `--adopt 1`, so that it takes over the locks of an lvmlockd that was killed.
         /// In LVM 2.03.25 to 2.03.40 it hangs instead. With `persist`, its host can afterwards activate and change
         /// nothing until it has stopped the group and started it again.
-        "adopt": Flag, NO;
+        "adopt": Flag, NO, setting(RUNS | LVM);
         /// Whether the group has the global lock. At most one group has it.
-        "global_lock": Flag, Follows("true in the first group", "true");
+        "global_lock": Flag, Follows("true in the first group", "true"), setting(RUNS);
         /// The pause between two random commands of each host: it activates, converts, migrates, deactivates, creates
         /// and removes volumes, and lists, changes and stops the group.
-        "commands": Duration, Means("no random commands");
+        "commands": Duration, Means("no random commands"), setting(RUNS);
     }
     "volume" in ["volume"] {
         /// The name of the volume.
-        "name": AREA_NAME, Follows("`lv0`, `lv1` and so on", "\"lv0\"");
+        "name": AREA_NAME, Follows("`lv0`, `lv1` and so on", "\"lv0\""), DESCRIBES;
         /// Its group.
-        "group": GROUP, FIRST_GROUP;
+        "group": GROUP, FIRST_GROUP, setting(RUNS | LVM);
         /// The storage that has its data.
-        "storage": STORAGE, Follows("that of its group", "\"SD1\"");
+        "storage": STORAGE, Follows("that of its group", "\"SD1\""), setting(RUNS | LVM);
         /// The host that activates the volume first. A host writes to each active volume every few seconds.
-        "on": HOST, Means("only events and random commands activate it");
+        "on": HOST, Means("only events and random commands activate it"), setting(RUNS | LVM);
         /// The hosts that take the volume over. From its first activation on, each of them tries to activate it
         /// again and again, and relies on the lock alone. So in shared mode, they get it at once.
-        "standby": List("labels of hosts"), Means("no host takes it over");
+        "standby": List("labels of hosts"), Means("no host takes it over"), setting(RUNS | LVM);
         /// How the hosts `on` and `standby` activate the volume, and how a migration leaves it.
         "mode": Word(&[
             ("exclusive", "`lvchange -aey`: the lock keeps other hosts out."),
             ("shared", "`lvchange -asy`, as Incus does for the disk of a VM: any other host can do the same."),
-        ]), Is("\"exclusive\"");
+        ]), Is("\"exclusive\""), setting(RUNS | LVM);
         /// Whether the volume is the disk of a VM. Two hosts that write to it are then a split brain (I-LV), also in
         /// shared mode. An activation starts the VM. Only the target of `migrate-volume` waits with its writes until the
         /// source has deactivated the disk, and deactivates it itself if the source fails.
-        "vm_disk": Flag, NO;
+        "vm_disk": Flag, NO, setting(RUNS | LVM);
         /// Whether the volume exists at the start. If not, `create-volume` creates it.
-        "exists": Flag, Is("true");
+        "exists": Flag, Is("true"), setting(RUNS | LVM);
         /// For how long no host may be able to use the volume, neither shorter nor longer, as in
         /// `"takeover + lvchange"`. A run that misses this violates the rule I-ACTIVE.
-        "active_within": DurationOrFormula, Means("any time");
+        "active_within": DurationOrFormula, Means("any time"), expectation(RUNS);
     }
     "manager" in ["manager"] {
         /// Whether the manager starts VMs. With `false`, only events start them.
-        "starts": Flag, Is("true");
+        "starts": Flag, Is("true"), setting(RUNS);
         /// Whether the manager can fence a host, that is, switch it off.
         "power_management": Word(&[
             ("none", "The manager cannot switch hosts off."),
             ("honest", "Power management switches the host off, and reports the truth."),
             ("lies", "Power management reports that the host is off, but the host goes on running."),
-        ]), Is("\"none\"");
+        ]), Is("\"none\""), setting(RUNS | CLUSTER);
         /// How long power management takes.
-        "takes": Duration, Is("\"5s..30s\"");
+        "takes": Duration, Is("\"5s..30s\""), setting(RUNS);
         /// Whether the manager first listens for a kernel dump, for up to 30 s, before it switches a host off.
-        "kdump": Flag, NO;
+        "kdump": Flag, NO, setting(RUNS);
         /// A fencing policy: the manager does not switch off a host that still renews its host id.
-        "skip_fencing_if_sd_active": Flag, NO;
+        "skip_fencing_if_sd_active": Flag, NO, setting(RUNS);
         /// A fencing policy: if at least this percentage of the hosts does not answer, the manager switches none off.
-        "hosts_with_broken_connectivity_threshold": Number(1, 100), Means("no such policy");
+        "hosts_with_broken_connectivity_threshold": Number(1, 100), Means("no such policy"), setting(RUNS);
         /// How long it takes until a poll of a silent host has failed.
-        "poll_fails": Duration, Means("3 s if the host is off, and otherwise `vdsConnectionTimeout`");
+        "poll_fails": Duration, Means("3 s if the host is off, and otherwise `vdsConnectionTimeout`"), setting(RUNS);
         /// What the manager concludes if its order to start a VM gets no answer.
         "unanswered_start": Word(&[
             ("unknown", "The start may have succeeded."),
             ("failed", "The start has failed, and the manager tries the next host at once. oVirt 4.5.6 does this."),
-        ]), Is("\"unknown\"");
+        ]), Is("\"unknown\""), setting(RUNS | CLUSTER);
     }
     "manager-settings" in ["manager"] {
         /// The seconds between two polls of a host.
-        "VdsRefreshRate": SETTING, Is("3");
+        "VdsRefreshRate": SETTING, Is("3"), setting(RUNS);
         /// The seconds until a poll of an unreachable host fails.
-        "vdsConnectionTimeout": SETTING, Is("20");
+        "vdsConnectionTimeout": SETTING, Is("20"), setting(RUNS);
         /// The seconds for which a host may fail to answer before it counts as silent. Each VM on the host adds half a
         /// second.
-        "TimeoutToResetVdsInSeconds": SETTING, Is("60");
+        "TimeoutToResetVdsInSeconds": SETTING, Is("60"), setting(RUNS);
         /// How many polls must also have failed before a host counts as silent.
-        "VDSAttemptsToResetCount": SETTING, Is("2");
+        "VDSAttemptsToResetCount": SETTING, Is("2"), setting(RUNS);
         /// After how many failed polls of a silent host the manager starts its VMs with a lease elsewhere.
         /// `engine-config` does not print this setting.
-        "NumberVdsRefreshesBeforeTryToStartUnknownVms": SETTING, Is("10");
+        "NumberVdsRefreshesBeforeTryToStartUnknownVms": SETTING, Is("10"), setting(RUNS);
         /// How many hosts in a row the manager tries for one VM before it pauses.
-        "MaxRerunVmOnVdsCount": SETTING, Is("3");
+        "MaxRerunVmOnVdsCount": SETTING, Is("3"), setting(RUNS);
         /// The seconds between two of the first attempts to start a VM.
-        "RetryToRunAutoStartVmShortIntervalInSeconds": SETTING, Is("30");
+        "RetryToRunAutoStartVmShortIntervalInSeconds": SETTING, Is("30"), setting(RUNS);
         /// How many attempts are made at this short interval.
-        "NumOfTriesToRunFailedAutoStartVmInShortIntervals": SETTING, Is("10");
+        "NumOfTriesToRunFailedAutoStartVmInShortIntervals": SETTING, Is("10"), setting(RUNS);
         /// The seconds between all later attempts.
-        "RetryToRunAutoStartVmLongIntervalInSeconds": SETTING, Is("1800");
+        "RetryToRunAutoStartVmLongIntervalInSeconds": SETTING, Is("1800"), setting(RUNS);
         /// The seconds for which a VM waits for VMs of higher priority.
-        "MaxTimeAutoStartBlockedOnPriority": SETTING, Is("600");
+        "MaxTimeAutoStartBlockedOnPriority": SETTING, Is("600"), setting(RUNS);
         /// The seconds between two looks at such a waiting VM. `engine-config` does not print this setting.
-        "AutoStartVmsRunnerIntervalInSeconds": SETTING, Is("1");
+        "AutoStartVmsRunnerIntervalInSeconds": SETTING, Is("1"), setting(RUNS);
         /// The minutes for which a host may fail to read a storage that other hosts can read.
-        "StorageDomainFailureTimeoutInMinutes": SETTING, Is("5");
+        "StorageDomainFailureTimeoutInMinutes": SETTING, Is("5"), setting(RUNS);
         /// The seconds after its own start in which the manager fences no host.
-        "DisableFenceAtStartupInSec": SETTING, Is("300");
+        "DisableFenceAtStartupInSec": SETTING, Is("300"), setting(RUNS);
         /// The seconds for which a host may be silent after the manager has rebooted it.
-        "ServerRebootTimeout": SETTING, Is("600");
+        "ServerRebootTimeout": SETTING, Is("600"), setting(RUNS);
         /// The seconds after its last renewal in which `skip_fencing_if_sd_active` spares a host. `engine-config` does
         /// not print this setting.
-        "HostStorageLeaseAliveCheckingInterval": SETTING, Is("90");
+        "HostStorageLeaseAliveCheckingInterval": SETTING, Is("90"), setting(RUNS);
     }
     "pool" in ["pool"] {
         /// The resource that is the pool manager's lease. It must not be the lease of a VM.
-        "lease": RESOURCE, Required;
+        "lease": RESOURCE, Required, setting(RUNS | POOL);
         /// The host that is elected first.
-        "on": HOST, FIRST_HOST;
+        "on": HOST, FIRST_HOST, setting(RUNS);
         /// How many more leases fit into the `xleases` volume. The volume holds at most 3,960 leases in all.
-        "free_slots": ANY, Is("8");
+        "free_slots": ANY, Is("8"), setting(RUNS | POOL);
         /// How often the pool manager asks sanlock whether it still has its lease.
-        "watchdog_interval": Seconds(1, 3_600), Is("20");
+        "watchdog_interval": Seconds(1, 3_600), Is("20"), setting(RUNS);
     }
     "hosted_engine" in ["hosted_engine"] {
         /// The manager's VM.
-        "vm": VM, Required;
+        "vm": VM, Required, setting(RUNS);
         /// The lockspace that the agents of the hosted engine need.
-        "lockspace": LOCKSPACE, FIRST_LOCKSPACE;
+        "lockspace": LOCKSPACE, FIRST_LOCKSPACE, setting(RUNS);
         /// The time from the start of the manager's VM until the manager works. Measure it in your own cluster.
-        "boot": Duration, Is("\"60s..120s\"");
+        "boot": Duration, Is("\"60s..120s\""), setting(RUNS);
     }
 
     "run" in ["run"] {
         /// The profile that the scenario is about. `without_leases` needs a `[[vm]]`.
-        "profile": RUN_PROFILE, Means("see [Profiles](#profiles)");
+        "profile": RUN_PROFILE, Means("see [Profiles](#profiles)"), setting(ALL & !CLUSTER);
         /// How long clients work and faults happen.
-        "duration": Duration, Is("\"300s..900s\"");
+        "duration": Duration, Is("\"300s..900s\""), setting(RUNS);
         /// Whether a recovery phase follows `duration`. In a file with a `[[vm]]` it must be `false`.
-        "heal": Flag, Follows("`true`, or `false` with `[[vm]]`", "true");
+        "heal": Flag, Follows("`true`, or `false` with `[[vm]]`", "true"), setting(RUNS);
         /// How soon in the recovery phase each lease must be granted again. Of a range, the upper end counts.
-        "bound": Duration, Means("computed from the timeouts, see below");
+        "bound": Duration, Means("computed from the timeouts, see below"), expectation(RUNS).needs(Need::Recovery);
     }
     "expect" in ["expect"] {
         /// The result under the profile `sanlock_3_8_5`.
-        "sanlock_3_8_5": RESULT, Is("\"holds\"");
+        "sanlock_3_8_5": RESULT, Is("\"holds\""), expectation(ALL).needs(Need::JudgedResult);
         /// The result under the profile `sanlock_5_1`.
-        "sanlock_5_1": RESULT, Means("as under `sanlock_3_8_5`");
+        "sanlock_5_1": RESULT, Means("as under `sanlock_3_8_5`"), expectation(ALL).needs(Need::JudgedResult);
         /// The result under the profile `hardened`.
-        "hardened": RESULT, Is("\"holds\"");
+        "hardened": RESULT, Is("\"holds\""), expectation(ALL).needs(Need::JudgedResult);
         /// The result under the profile `without_leases`. Only a file with a `[[vm]]` has this key.
-        "without_leases": RESULT, Is("\"holds\"");
-        /// The [harm](output.md#harm) that no run may do, as in `["kill", "reset", "downtime"]`. A run that does violates
-        /// I-UP. A VM that waits for its storage is down, so limit an outage with `max_downtime`. A file with `[check]`
-        /// has neither key.
-        "never": List("kinds of harm"), Is("[]");
+        "without_leases": RESULT, Is("\"holds\""), expectation(ALL).needs(Need::JudgedResult);
+        /// The [harm](output.md#harm) that no run may do, as in `["kill", "reset", "downtime", "failed-write"]`.
+        /// A run that does violates I-UP. A VM that waits for its storage is down, so limit an outage with
+        /// `max_downtime`. A file with `[check]` has neither key.
+        "never": List("kinds of harm"), Is("[]"), expectation(RUNS);
         /// The hosts on which a kill is allowed although `never` has `"kill"`, as for a host whose outage is too long to
         /// survive. `"reset"` still applies to them.
-        "kills_allowed_on": List("labels of hosts"), Is("[]");
+        "kills_allowed_on": List("labels of hosts"), Is("[]"), setting(RUNS);
         /// For how long each VM, volume or lease may be down in one run, in all. A longer time violates I-UP.
-        "max_downtime": Duration, Means("no limit");
+        "max_downtime": Duration, Means("no limit"), expectation(RUNS);
         /// Whether the scenario may go beyond the fault model, that is, break an assumption on which leases rely.
-        "beyond": Flag, NO;
+        "beyond": Flag, NO, setting(ALL);
         /// The [known bugs](catalogue.md) that the scenario is about, as in `["B51"]`.
-        "bugs": List("names of bugs"), Is("[]");
+        "bugs": List("names of bugs"), Is("[]"), DESCRIBES;
         /// Seeds that once showed a bug, as in `[57, 310]`. They are regression tests: each gate runs them under each
         /// profile that must hold. A file with `[check]` has no seeds, and so does not have this key.
-        "pinned": List("seeds"), Is("[]");
+        "pinned": List("seeds"), Is("[]"), expectation(RUNS);
     }
     "site" in ["site"] {
         /// The program that uses sanlock. `ovirt-hosted` is oVirt with a hosted engine, and `lvm` is shared LVM.
-        "product": Word(&[("ovirt", ""), ("ovirt-hosted", ""), ("libvirt", ""), ("lvm", "")]), Means("as the other tables suggest");
+        "product": Word(&[("ovirt", ""), ("ovirt-hosted", ""), ("libvirt", ""), ("lvm", "")]), Means("as the other tables suggest"),
+            DESCRIBES;
         /// How the hosts reach their storage. `fc` is Fibre Channel.
-        "storage": Word(&[("nfs", ""), ("iscsi", ""), ("fc", "")]), Means("unknown, unless a storage has the kind `nfs`");
+        "storage": Word(&[("nfs", ""), ("iscsi", ""), ("fc", "")]), Means("unknown, unless a storage has the kind `nfs`"),
+            DESCRIBES;
     }
     "behaviours" in ["behaviours"] {
         /// The safe behaviours that `sanlock_3_8_5` or `sanlock_5_1` gets, as in `["own_vote"]`.
-        "with": List("behaviours"), Is("[]");
+        "with": List("behaviours"), Is("[]"), setting(ALL & !CLUSTER).needs(Need::FittingProfile);
         /// The safe behaviours that are taken away from `hardened`.
-        "without": List("behaviours"), Is("[]");
+        "without": List("behaviours"), Is("[]"), setting(ALL & !CLUSTER).needs(Need::FittingProfile);
     }
 
     "incident" in ["incident"] {
         /// The host whose renewal is meant.
-        "of": HOST, FIRST_HOST;
+        "of": HOST, FIRST_HOST, DESCRIBES;
         /// Which of that host's renewals is meant, counted over all lockspaces.
-        "nth": Number(1, 1_000_000), Is("1");
+        "nth": Number(1, 1_000_000), Is("1"), DESCRIBES;
         /// The day on which the logs show that renewal, as in `"2026-12-17"`.
-        "day": Name(32), NONE;
+        "day": Name(32), NONE, DESCRIBES;
         /// The time at which the logs show that renewal, as in `"15:23:42"`.
-        "time": Text("a time of day"), NONE;
+        "time": Text("a time of day"), NONE, DESCRIBES;
         /// Whether the logs show a lost lease or a reset. A report says so if its replay ends differently.
-        "lost": Flag, NO;
+        "lost": Flag, NO, DESCRIBES;
         /// An outage of the storage that the logs show.
-        "outage": Tables("incident.outage", 1_000), NONE;
+        "outage": Tables("incident.outage", 1_000), NONE, DESCRIBES;
     }
     "outage" in ["incident.outage"] {
         /// The length of the outage: the shortest and the longest time that fit the logs, as in `"123s..143s"`.
-        "lasts": Duration, Required;
+        "lasts": Duration, Required, DESCRIBES;
         /// Whether a line of the logs shows the end of the outage.
-        "ended": Flag, Is("true");
+        "ended": Flag, Is("true"), DESCRIBES;
     }
 
     "check" in ["check"] {
@@ -665,109 +678,109 @@ pub static SECTIONS: &[Section] = sections! {
                 `[manager]`, only `power_management` and `unanswered_start` count."),
             ("pool", "The pool manager, one `[[vm]]` with a lease, and 1 or 2 hosts."),
             ("lvm", "One `[[volume_group]]` with 1 or 2 volumes on 1 or 2 disks, and lvmlockd on 2 or 3 hosts."),
-        ]), Required;
+        ]), Required, setting(WORLDS);
         /// How many states are searched at most. With this key, `[expect]` may say `"holds within the bound"`.
-        "states": Number(1, 1_000_000_000_000), Means("all states");
+        "states": Number(1, 1_000_000_000_000), Means("all states"), setting(WORLDS);
         /// How many states the complete world has under each profile, as in `{ hardened = 1_000 }`.
-        "unique": Map("numbers by profile"), Is("{}");
+        "unique": Map("numbers by profile"), Is("{}"), expectation(WORLDS);
         /// Whether the search takes so long that the gate searches at most its first states, unless you name it.
-        "long": Flag, NO;
+        "long": Flag, NO, setting(WORLDS);
         /// Whether the simulator must be able to repeat the path to a violation.
-        "followed": Flag, Is("true");
+        "followed": Flag, Is("true"), expectation(WORLDS);
         /// The [reductions](../internals/model-checker.md) that are switched off: `completion`, `partial_order`,
         /// `symmetry` or `memory`. A reduction makes the search smaller and changes no verdict.
-        "without": List("reductions"), Is("[]");
+        "without": List("reductions"), Is("[]"), setting(BALLOTS | TIMED);
     }
     // With more than 8 acquires or faults, a state space would be too large to search.
     "check-ballots" in ["check"] {
         /// How often each host may ask for the lease.
-        "acquires": NumberOrUnlimited(1, 8), Is("\"unlimited\"");
+        "acquires": NumberOrUnlimited(1, 8), Is("\"unlimited\""), setting(BALLOTS);
         /// How many crashes there may be in all.
-        "crashes": NumberOrUnlimited(0, 8), Is("0");
+        "crashes": NumberOrUnlimited(0, 8), Is("0"), fault(BALLOTS);
         /// How many writes may land late in all. Only one write at a time is late.
-        "late_writes": NumberOrUnlimited(0, 8), Is("0");
+        "late_writes": NumberOrUnlimited(0, 8), Is("0"), fault(BALLOTS);
         /// Whether late writes may land torn. Needs `late_writes`.
-        "torn_blocks": Flag, NO;
+        "torn_blocks": Flag, NO, fault(BALLOTS);
         /// How many I/Os may fail in all, whether or not they have taken effect. Needs `leases = "caw"`.
-        "errors": NumberOrUnlimited(0, 8), Is("0");
+        "errors": NumberOrUnlimited(0, 8), Is("0"), fault(BALLOTS);
         /// Whether clients may also ask to share the lease.
-        "shared": Flag, NO;
+        "shared": Flag, NO, setting(BALLOTS | CONTENDER);
         /// Whether clients may convert their holds. A conversion to exclusive counts under `acquires`.
-        "conversions": Flag, NO;
+        "conversions": Flag, NO, setting(BALLOTS | CONTENDER);
         /// Whether a host may stop renewing while its client goes on, which counts as a crash. Needs `leases = "caw"`,
         /// `timeout = false` and `watchdog = false`.
-        "silent_hosts": Flag, NO;
+        "silent_hosts": Flag, NO, fault(BALLOTS);
         /// Whether the search checks I-RESIDUE, too. Needs `leases = "caw"`.
-        "residue": Flag, NO;
+        "residue": Flag, NO, expectation(BALLOTS);
         /// Which promise the disk breaks. Needs `beyond = true`.
         "broken": Word(&[
             ("loses-writes", "The disk loses a completed write, like a cache without power."),
             ("ghosts-for-ever", "A write of a host that lost power may land at any later time."),
             ("erased-blocks", "Something overwrites a host's block with zeros."),
             ("initialised", "An administrator initialises the resource while it is in use."),
-        ]), NONE;
+        ]), NONE, fault(BALLOTS);
     }
     "check-timed" in ["check"] {
         /// How many seconds of a real cluster one tick stands for.
-        "tick": Number(1, 60), Is("1");
+        "tick": Number(1, 60), Is("1"), setting(TIMED | CONTENDER);
         /// Whether the I/O of joins and renewals may take any time, even longer than its timeout. That of a lease takes none.
-        "slow_io": Flag, Is("true");
+        "slow_io": Flag, Is("true"), fault(TIMED);
         /// Whether only the first host has faults. The other hosts never fail, and may take the lease over.
-        "role": Flag, NO;
+        "role": Flag, NO, setting(TIMED);
         /// Whether the clocks of the hosts advance in any order within a tick.
-        "jitter": Flag, NO;
+        "jitter": Flag, NO, fault(TIMED);
         /// Whether daemons and wdmd may stall.
-        "stalls": Flag, NO;
+        "stalls": Flag, NO, fault(TIMED);
         /// Whether daemons may be killed.
-        "daemon_kills": Flag, NO;
+        "daemon_kills": Flag, NO, fault(TIMED);
         /// Whether renewals may land late.
-        "late_renewals": Flag, NO;
+        "late_renewals": Flag, NO, fault(TIMED);
         /// Whether a host may pause together with its clock. Needs `beyond = true`.
-        "pauses_with_clock": Flag, NO;
+        "pauses_with_clock": Flag, NO, fault(TIMED);
         /// Whether a write may land at any time after its host was reset. Needs `beyond = true`.
-        "late_for_ever": Flag, NO;
+        "late_for_ever": Flag, NO, fault(TIMED);
         /// How many ticks in a row a clock may lose. More than 0 needs `beyond = true`.
-        "lost_ticks": Number(0, 8), Is("0");
+        "lost_ticks": Number(0, 8), Is("0"), fault(TIMED);
     }
     "check-contender" in ["check"] {
         /// Whether the owner may once leave the lockspace or reboot, and join again.
-        "rejoins": Flag, NO;
+        "rejoins": Flag, NO, fault(CONTENDER);
         /// Which of the contender's reads of the owner's record take any time. One kind alone makes a world some ten
         /// times smaller.
         "slow_reads": Word(&[
             ("all", "Every such read."),
             ("scans", "Those of its join and its renewals."),
             ("looks", "Those of its acquires."),
-        ]), Is("\"all\"");
+        ]), Is("\"all\""), fault(CONTENDER);
     }
     "check-constants" in ["cluster"] {
         /// The time from one renewal to the next, in multiples of the io_timeout.
-        "renewal_interval": Number(1, 16), Is("2");
+        "renewal_interval": Number(1, 16), Is("2"), setting(TIMED | CONTENDER);
         /// The time from the last renewal until a host gives up its leases, in multiples of the io_timeout.
-        "failure_age": Number(2, 64), Is("8");
+        "failure_age": Number(2, 64), Is("8"), setting(TIMED | CONTENDER);
     }
     "check-lvm" in ["check"] {
         /// How many faults there may be in all.
-        "faults": Number(0, 8), Is("1");
+        "faults": Number(0, 8), Is("1"), fault(LVM).needs(Need::FaultKinds);
         /// Which faults there may be: `io-error`, `power-loss`, `cut`, `kill-lvmlockd`, `start-group` (on a host that
         /// still has volumes active or the lockspace joined), or `forget-keys`, which needs `beyond = true`.
-        "fault_kinds": List("faults"), Is("[]");
+        "fault_kinds": List("faults"), Is("[]"), fault(LVM);
         /// What hosts do at any time, apart from activating the volumes for which they stand by: `deactivate`,
         /// `change-group`, or `migrate-volume`, which moves the first volume from its host `on` to the next host.
-        "commands": List("commands"), Is("[]");
+        "commands": List("commands"), Is("[]"), setting(LVM);
     }
     "check-manager" in ["check"] {
         /// In `cluster` and `pool`: whether a person may confirm that a host was rebooted although it still runs.
-        "false_confirmations": Flag, NO;
+        "false_confirmations": Flag, NO, fault(CLUSTER | POOL);
         /// In `cluster`: whether the manager's database may be restored from an old copy.
-        "old_database": Flag, NO;
+        "old_database": Flag, NO, fault(CLUSTER);
         /// In `cluster`: whether the VM may migrate, with the last answer of the migration being lost.
-        "migrations": Flag, NO;
+        "migrations": Flag, NO, fault(CLUSTER);
         /// In `pool`: when the VM may start.
         "starts": Word(&[
             ("never", "The VM does not start."),
             ("guarded", "The VM may start, but not while a task is about to overwrite its lease."),
             ("always", "The VM may start at any moment."),
-        ]), Is("\"never\"");
+        ]), Is("\"never\""), setting(POOL);
     }
 };

@@ -3,6 +3,7 @@
 use super::Kind::{Duration, Flag, Name, Number, Signed, Text, Word};
 use super::Missing::{Follows, Is, Means, Required};
 use super::tables::{self, ANY, FIRST_LOCKSPACE, HOST, NO, STORAGE};
+use super::usage::{RUNS, setting};
 use super::{OPEN, Row};
 use crate::faults::{Fault, Trigger};
 use crate::timers::BASE_SCORE;
@@ -103,31 +104,38 @@ const TOLERANT: [&str; 18] = [
     "init-as",
 ];
 
-const PROCESS: &[Row] = rows! {
+/// Builds the rows of a verb's keys. Each is a setting of its event, and so is used wherever the event is.
+macro_rules! verb_rows {
+    ($( $(#[doc = $doc:literal])+ $key:literal: $kind:expr, $missing:expr; )*) => {
+        rows! { $( $(#[doc = $doc])+ $key: $kind, $missing, setting(RUNS); )* }
+    };
+}
+
+const PROCESS: &[Row] = verb_rows! {
     /// The number of the process on its host.
     "process": ANY, Is("0");
 };
-const LOCKSPACE: &[Row] = rows! {
+const LOCKSPACE: &[Row] = verb_rows! {
     /// The lockspace.
     "lockspace": tables::LOCKSPACE, FIRST_LOCKSPACE;
 };
-const RESOURCE: &[Row] = rows! {
+const RESOURCE: &[Row] = verb_rows! {
     /// The resource.
     "resource": tables::RESOURCE, Follows("the first resource", "\"R1\"");
 };
-const VM: &[Row] = rows! {
+const VM: &[Row] = verb_rows! {
     /// The VM.
     "vm": tables::VM, Follows("the first VM", "\"vm1\"");
 };
-const GROUP: &[Row] = rows! {
+const GROUP: &[Row] = verb_rows! {
     /// The volume group.
     "group": tables::GROUP, tables::FIRST_GROUP;
 };
-const VOLUME: &[Row] = rows! {
+const VOLUME: &[Row] = verb_rows! {
     /// The volume, as `db` or `vg0/db`.
     "volume": Text("name of a volume"), Follows("the first volume", "\"lv0\"");
 };
-const PART: &[Row] = rows! {
+const PART: &[Row] = verb_rows! {
     /// The part of the host.
     "part": Word(&[
         ("main", "The main thread of the daemon."),
@@ -139,11 +147,11 @@ const PART: &[Row] = rows! {
         ("host", "Everything on the host, apart from its clock and its watchdog device."),
     ]), Required;
 };
-const NOWAIT: &[Row] = rows! {
+const NOWAIT: &[Row] = verb_rows! {
     /// Whether the request fails at once if the owner may be dead, instead of waiting.
     "nowait": Flag, NO;
 };
-const LEASE_NAME: &[Row] = rows! {
+const LEASE_NAME: &[Row] = verb_rows! {
     /// The name of the lease.
     "name": Text("1 to 48 ASCII characters"), Required;
 };
@@ -160,7 +168,7 @@ macro_rules! verbs {
             host: HostKey::$host,
             meaning: concat!($($doc),+).trim_ascii(),
             shared: &[$($shared),*],
-            own: rows! { $($own)* },
+            own: verb_rows! { $($own)* },
         }, )*)* ]
     };
 }

@@ -70,7 +70,7 @@ fn time_of(event: &Table) -> Option<Range> {
     event.get("at").map_or(Some(Range::exactly(0)), |at| parse_duration(at.as_str()?).ok())
 }
 
-fn text_of(micros: Range) -> Value {
+pub(super) fn text_of(micros: Range) -> Value {
     let text = |micros: u64| format!("{}s", micros as f64 / SECOND as f64);
     if micros.low == micros.high { text(micros.low) } else { text(micros.low) + ".." + &text(micros.high) }.into()
 }

@@ -8,6 +8,7 @@ use crate::machines::{guest, libvirt, migration, vdsm};
 use crate::queue::Entry;
 use crate::steps::VmStep;
 use model::Action;
+use model::holders::Protected;
 use model::setup::{Host, Process};
 use scenario_file::scenario::Moment;
 use scenario_file::timers::PERIOD;
@@ -31,6 +32,7 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasMachines>, entry: Entry, step: V
             });
             let suspended = suspended.collect::<Vec<_>>();
             if let Some(host) = cx.dice.vms.one_of(&suspended) {
+                cx.run_sink.note_start(cx.now, Protected::Machine(vm), host);
                 let _ = libvirt::resume(cx, host, vm);
             }
         }

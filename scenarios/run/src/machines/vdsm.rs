@@ -7,6 +7,7 @@
 use crate::clients::admins;
 use crate::clients::state::{HasClients, Membership};
 use crate::context::Context;
+use crate::context::Phase;
 use crate::machines::copies::{CopyState, HasMachines, StopReason, VmCopy};
 use crate::machines::{copies, libvirt, migration};
 use crate::messages::{Order, Reply, Status, VmReport};
@@ -174,6 +175,8 @@ pub(crate) fn status(cx: &Context<'_, impl HasMachines + HasClients>, host: Host
 pub(crate) fn execute(cx: &mut Context<'_, impl HasMachines + HasClients>, host: Host, order: Order) -> Option<Reply> {
     // Power management that lies reports each host as off, and switches none off.
     let lies = cx.case.scenario.manager.power_management == PowerManagement::Lies;
+    cx.run_sink.exposure.has_fenced |=
+        cx.phase == Phase::Safety && matches!(order, Order::AskPower(_) | Order::SwitchOff { .. });
     Some(match order {
         Order::Poll => Reply::Status(status(cx, host)),
         Order::Start(vm) => libvirt::create(cx, host, vm).map_or(Reply::NotCreated(vm), |()| Reply::Created(vm)),

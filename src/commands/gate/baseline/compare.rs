@@ -69,7 +69,7 @@ impl EngineBaseline {
     }
 
     pub(super) fn compare_all(&self, made: &[Made], is_aimed: bool) -> Result<Vec<Compared>, Misuse> {
-        let progress = Progress::new("runs", Some(made.len() as u64), self.options.is_quiet);
+        let progress = Progress::new("runs", Some(made.len() as u64), self.is_quiet);
         progress.set_step("comparing with the baseline".to_owned());
         let mut actions = 0;
         let batches = made.split_inclusive(move |run| {

@@ -10,12 +10,12 @@ pub(super) mod runs;
 mod sources;
 mod summary;
 
-use super::checked::GateCheck;
-use super::minimum::GateOptions;
 use super::review::cache::Cache;
 use super::review::finding::Finding;
 use super::review::{Review, ReviewOptions};
-use crate::campaigns::{self, Seeds};
+use crate::harness::campaigns::{self, Seeds};
+use crate::harness::gate::checked::GateCheck;
+use crate::harness::gate::minimum::GateOptions;
 use crate::interrupt;
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;
@@ -44,6 +44,8 @@ pub(super) struct EngineBaseline {
     /// The runs that `--only` names. Empty: those of the gate are compared.
     only: Vec<Planned>,
     options: GateOptions,
+    is_quiet: bool,
+    pub(super) noted: runs::NotedRuns,
     invocation: Invocation,
 }
 
@@ -66,6 +68,7 @@ impl EngineBaseline {
         scenarios: &[Scenario],
         options: GateOptions,
         invocation: &Invocation,
+        is_quiet: bool,
     ) -> Result<EngineBaseline, Misuse> {
         let review = Review::of_engine(given)?;
         let only = given.only.iter().map(|name| {
@@ -79,7 +82,18 @@ impl EngineBaseline {
         let (program, identity) = Program::open(path)?;
         let cache = identity.checksum.map(|key| Cache::open(given.cache.as_deref(), &key)).unwrap_or_default();
         let (sources, option) = (identity.sources, given.baseline_option());
-        Ok(EngineBaseline { program, cache, sources, review, option, only, options, invocation: invocation.clone() })
+        Ok(EngineBaseline {
+            program,
+            cache,
+            sources,
+            review,
+            option,
+            only,
+            options,
+            is_quiet,
+            noted: runs::NotedRuns::default(),
+            invocation: invocation.clone(),
+        })
     }
 
     /// Compares the runs that the gate has noted, and then aimed ones; or else those of `--only`. `None`: the user has
@@ -91,7 +105,7 @@ impl EngineBaseline {
     }
 
     fn compare_and_aim(&self) -> Result<Comparison, Misuse> {
-        let made = if self.only.is_empty() { runs::take_noted() } else { self.make(self.only.clone()) };
+        let made = if self.only.is_empty() { self.noted.take() } else { self.make(self.only.clone()) };
         let (mut compared, changed) = (self.compare_all(&made, false)?, sources::changed(&self.sources));
         if self.only.is_empty() {
             let groups = groups::of(&compared);
@@ -117,7 +131,7 @@ impl EngineBaseline {
     }
 
     fn make(&self, planned: Vec<Planned>) -> Vec<Made> {
-        let progress = Progress::new("runs", Some(planned.len() as u64), self.options.is_quiet);
+        let progress = Progress::new("runs", Some(planned.len() as u64), self.is_quiet);
         map_in_parallel(planned.into_iter(), self.options.jobs, &interrupt::may_begin, |planned| {
             let outcome = self.run(&planned, &mut ());
             progress.add(1);
@@ -155,7 +169,12 @@ impl Comparison {
     /// Returns a wrong verdict for each new violation of an aimed run.
     pub(super) fn verdicts(&self, gate: GateOptions) -> impl Iterator<Item = GateCheck<'_>> {
         self.blamed.iter().map(move |run| {
-            let judged = campaigns::run(&[run.subject()], &gate.campaign(Seeds::One(run.seed), run.profile)).remove(0);
+            let judged = campaigns::run(
+                &[run.subject()],
+                &gate.campaign(Seeds::One(run.seed), run.profile),
+                &interrupt::Interrupts,
+            )
+            .remove(0);
             GateCheck { mutant: gate.mutant_of(run.profile), ..GateCheck::of_campaign(run.subject(), judged) }
         })
     }

@@ -1,10 +1,10 @@
 //! Notes the runs that a gate makes, so that the baseline can make the same.
 
-use crate::campaigns::{CampaignOptions, Subject};
 use crate::commands::gate::review::cache::Remembered;
 use crate::commands::gate::review::finding::fingerprint;
+use crate::harness::campaigns::{CampaignOptions, Subject};
 use model::history::Property;
-use scenarios::{Case, Outcome, ProfileName, Scenario, generated_like};
+use scenarios::{Case, Outcome, Policy, ProfileName, Scenario, generated_like};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -87,25 +87,28 @@ pub(super) fn remembered(outcome: &Outcome) -> Remembered {
 type OfScenario = (Arc<SharedScenario>, BTreeMap<(ProfileName, Option<Property>, u64), Made>);
 
 /// The runs so far, by the name and the file of their scenario.
-static NOTED: Mutex<BTreeMap<(String, String), OfScenario>> = Mutex::new(BTreeMap::new());
+#[derive(Default)]
+pub(in crate::commands::gate) struct NotedRuns(Mutex<BTreeMap<(String, String), OfScenario>>);
 
-/// Notes a run of a campaign. A guided search steers by coverage marks, so another program need not repeat its runs.
-pub(in crate::commands::gate) fn note(subject: Subject<'_>, options: &CampaignOptions, outcome: &Outcome) {
-    if options.guided {
-        return;
+impl NotedRuns {
+    /// Notes a run of a campaign. A guided search steers by coverage marks, so another program need not repeat its runs.
+    pub(in crate::commands::gate) fn add(&self, subject: Subject<'_>, options: &CampaignOptions, outcome: &Outcome) {
+        if options.guided || options.policy == Policy::SelfTest {
+            return;
+        }
+        let (profile, seed, wanted) = (subject.profile, outcome.seed, options.property);
+        let drawn = options.generated.then(|| generated_like(subject.scenario, seed));
+        let scenario = drawn.as_ref().unwrap_or(subject.scenario);
+        let mut noted = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let (shared, runs) = noted
+            .entry((scenario.name.clone(), scenario.file.clone()))
+            .or_insert_with(|| (SharedScenario::new(scenario.clone()), BTreeMap::new()));
+        let planned = Planned { shared: Arc::clone(shared), profile, seed, wanted };
+        runs.insert((profile, wanted, seed), Made::new(planned, outcome));
     }
-    let (profile, seed, wanted) = (subject.profile, outcome.seed, options.property);
-    let drawn = options.generated.then(|| generated_like(subject.scenario, seed));
-    let scenario = drawn.as_ref().unwrap_or(subject.scenario);
-    let mut noted = NOTED.lock().unwrap_or_else(PoisonError::into_inner);
-    let (shared, runs) = noted
-        .entry((scenario.name.clone(), scenario.file.clone()))
-        .or_insert_with(|| (SharedScenario::new(scenario.clone()), BTreeMap::new()));
-    let planned = Planned { shared: Arc::clone(shared), profile, seed, wanted };
-    runs.insert((profile, wanted, seed), Made::new(planned, outcome));
-}
 
-pub(super) fn take_noted() -> Vec<Made> {
-    let noted = std::mem::take(&mut *NOTED.lock().unwrap_or_else(PoisonError::into_inner));
-    noted.into_values().flat_map(|(_, runs)| runs.into_values()).collect()
+    pub(super) fn take(&self) -> Vec<Made> {
+        let noted = std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        noted.into_values().flat_map(|(_, runs)| runs.into_values()).collect()
+    }
 }

@@ -2,8 +2,8 @@
 
 use super::Comparison;
 use super::compare::Compared;
-use crate::commands::gate::checked::GateCheck;
 use crate::commands::gate::review::finding::Finding;
+use crate::harness::gate::checked::GateCheck;
 use crate::invocation::Invocation;
 use crate::run_files::again;
 use lease_core::printable::shown;

@@ -10,17 +10,18 @@ mod run;
 mod summary;
 mod verdicts;
 
-use super::minimum::GateOptions;
 use super::review::cache::{Cache, own_checksum};
 use super::review::finding::{Finding, Standing};
 use super::review::{Review, ReviewOptions};
-use crate::budget::Budget;
-use crate::canary;
-use crate::interrupt;
+use crate::harness::budget::Budget;
+use crate::harness::canary;
+use crate::harness::gate::minimum::GateOptions;
+use crate::harness::gate::moments::MovedScenarios;
+use crate::harness::origin::is_own;
+use crate::interrupt::{self, Interrupts};
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::progress::Progress;
-use crate::selection::is_own;
 use lease_core::printable::quoted;
 use plan::{Check, Plan};
 use real::Sanlock;
@@ -51,6 +52,8 @@ pub(super) struct RealGate {
     canary: Scenario,
     review: Review,
     options: GateOptions,
+    is_quiet: bool,
+    moved: MovedScenarios,
     invocation: Invocation,
 }
 
@@ -91,6 +94,7 @@ impl RealGate {
         given: &ReviewOptions,
         options: GateOptions,
         invocation: &Invocation,
+        is_quiet: bool,
     ) -> Result<RealGate, Misuse> {
         let review = Review::of_real_build(given)?;
         let plan = Plan::new(scenarios, is_catalogue, &build);
@@ -104,13 +108,24 @@ impl RealGate {
         });
         let (baseline, canary) =
             (baseline.transpose()?, Scenario { external: Some(build.external()), ..canary::scenario() });
-        Ok(RealGate { build, baseline, plan, only, canary, review, options, invocation: invocation.clone() })
+        Ok(RealGate {
+            build,
+            baseline,
+            plan,
+            only,
+            canary,
+            review,
+            options,
+            is_quiet,
+            moved: MovedScenarios::default(),
+            invocation: invocation.clone(),
+        })
     }
 
     /// Makes the checks of the plan, and then further runs until the `budget` is spent.
     pub(super) fn run(&self, budget: Option<Duration>) -> Results {
         let checks = if self.only.is_empty() { self.plan.minimum(self.options.depth) } else { self.only.clone() };
-        let progress = Progress::new("checks", Some(checks.len() as u64 + 1), self.options.is_quiet);
+        let progress = Progress::new("checks", Some(checks.len() as u64 + 1), self.is_quiet);
         let self_test = self.only.is_empty().then(|| self.test_the_checks(&progress));
         let mut results = Results { self_test, ..Results::default() };
         if !(self.options.fail_fast && results.is_red()) {
@@ -121,7 +136,7 @@ impl RealGate {
             self.make_all(
                 self.plan.further(),
                 Budget::start(budget),
-                &Progress::new("seeds", None, self.options.is_quiet),
+                &Progress::new("seeds", None, self.is_quiet),
                 &mut results,
             );
         }
@@ -138,7 +153,7 @@ impl RealGate {
         results: &mut Results,
     ) {
         let is_over = AtomicBool::new(false);
-        let go_on = || budget.may_begin() && !is_over.load(Ordering::Relaxed);
+        let go_on = || budget.may_begin(&Interrupts) && !is_over.load(Ordering::Relaxed);
         let made = scenarios::map_in_parallel(checks, self.options.jobs, &go_on, |check| {
             let (run, finding) = self.make(&check, budget)?;
             let is_last = self.options.fail_fast && (finding.is_red() || run.as_ref().is_some_and(JudgedRun::is_wrong));

@@ -3,9 +3,9 @@
 //! The quick gate's checks come first in the deep gate, too, because they find most for their cost.
 
 use super::{conversation, drill};
-use crate::commands::gate::plan::Depth;
+use crate::harness::gate::plan::Depth;
+use crate::harness::origin::is_generated;
 use crate::misuse::Misuse;
-use crate::selection::is_generated;
 use lease_core::printable::shown;
 use real::{Drill, Sanlock, drills};
 use scenarios::conversations::{Conversation, conversations, conversations_of_sanlock_5, profile_like};

@@ -8,10 +8,10 @@
 use super::conduct::Conduct;
 use super::plan::{Seed, name_of_run};
 use super::{Baseline, CRASH, RealGate};
-use crate::budget::Budget;
 use crate::commands::gate::review::cache::Remembered;
 use crate::commands::gate::review::finding::{Finding, Standing};
-use crate::interrupt;
+use crate::harness::budget::Budget;
+use crate::interrupt::{self, Interrupts};
 use lease_core::api::Request;
 use model::excuse::Excused;
 use model::external::External;
@@ -50,7 +50,7 @@ impl Observed {
 
     /// Runs a case to its end. `None`: an interrupt or the budget has stopped it.
     fn within(case: &Case<'_>, budget: Budget) -> Option<Observed> {
-        let run = WholeRun::of(case, &|| budget.may_go_on());
+        let run = WholeRun::of(case, &|| budget.may_go_on(&Interrupts));
         (!run.outcome.stopped).then(|| Observed { conduct: Conduct::of(&run.events, &case.setup), run })
     }
 

@@ -1,9 +1,9 @@
 //! The texts of a gate with a real build, for the terminal and for the report.
 
 use super::{RealGate, Results};
-use crate::commands::gate::checked::GateCheck;
-use crate::commands::gate::plan::Depth;
 use crate::commands::gate::review::finding::{Finding, Standing, listed};
+use crate::harness::gate::checked::GateCheck;
+use crate::harness::gate::plan::Depth;
 use crate::sanlock;
 use lease_core::printable::shown;
 use reports::results::Counts;

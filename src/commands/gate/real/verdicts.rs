@@ -3,15 +3,17 @@
 use super::plan::{Plan, SEEDS};
 use super::run::JudgedRun;
 use super::{RealGate, Results};
-use crate::campaigns::{self, CampaignOptions, Judged, Seeds, Subject, violated_property};
-use crate::commands::gate::checked::GateCheck;
-use crate::commands::gate::minimum::run_own_files;
+use crate::commands::gate::watcher::Watcher;
+use crate::harness::campaigns::{self, CampaignOptions, Judged, Seeds, Subject, violated_property};
+use crate::harness::gate::checked::GateCheck;
+use crate::harness::gate::minimum::{Findings, run_own_files};
+use crate::harness::origin::is_own;
 use crate::interrupt;
 use crate::progress::Progress;
-use crate::selection::is_own;
 use model::excuse::Excused;
-use reports::results::{CampaignEvidence, CampaignVerdict, CheckResult, Counts, Expectation, Extent};
-use scenarios::{Case, Expected, Scenario, Summary};
+use reports::results::{CampaignEvidence, CheckResult, Counts, Expectation, Extent, ViolatedProperty};
+use reports::verdict::CampaignFacts;
+use scenarios::{Case, Expected, Policy, Scenario, Summary};
 use std::sync::Arc;
 
 impl RealGate {
@@ -22,22 +24,15 @@ impl RealGate {
     /// Runs the canary, a deliberately broken scenario. The result is unexpected if no violation is found there.
     pub(super) fn test_the_checks(&self, progress: &Progress) -> CheckResult {
         let usual = CampaignOptions::new(Seeds::Range(SEEDS), 1);
-        let options = CampaignOptions { together: true, blind: self.options.blind, ..usual };
+        let options =
+            CampaignOptions { together: true, blind: self.options.blind, policy: Policy::SelfTestOfBuild, ..usual };
         let subject = Subject { scenario: &self.canary, profile: self.canary.sanlock_profile() };
-        let mut judged = campaigns::run_with(&[subject], &options, progress).remove(0).result;
-        if judged.property.is_some() {
-            // If the build fails here in another way, it does so in other runs, too, where the reference is asked.
-            judged.standing = Expectation::Expected;
-        } else if !interrupt::interrupted() {
-            judged.standing = Expectation::Unexpected;
-            "the self-test failed: leaselab missed a deliberately broken run".clone_into(&mut judged.why);
-        }
-        judged
+        campaigns::run(&[subject], &options, progress).remove(0).result
     }
 
     /// Returns the verdict of the canary, and one for each scenario that has run. Generated scenarios share one, unless
     /// they have a new failure.
-    pub(in crate::commands::gate) fn verdicts<'a>(&'a self, results: &'a Results) -> Vec<GateCheck<'a>> {
+    pub(in crate::commands::gate) fn verdicts<'a>(&'a self, results: &'a Results) -> Findings<'a> {
         let check = |scenario: &'a scenarios::Scenario, judged| {
             GateCheck::of_campaign(Subject { scenario, profile: self.plan.profile_in(scenario) }, judged)
         };
@@ -52,15 +47,24 @@ impl RealGate {
         if self.is_complete(results.is_red()) {
             self.judge_own_files(&mut checked);
         }
-        checked
+        let mut findings = Findings { checked, ..Findings::default() };
+        if interrupt::interrupted() {
+            // The runs of all scenarios take turns, so none is finished. Only the later campaigns of users' files have facts.
+            findings.checked.retain(|check| check.facts.is_some() || check.judged.standing == Expectation::Unexpected);
+            for scenario in &self.plan.scenarios {
+                findings.add_unfinished(Subject { scenario, profile: self.plan.profile_in(scenario) });
+            }
+        }
+        findings
     }
 
     /// Judges each of the user's own files by its `[expect]`: what a release is known to do may still be forbidden
     /// there. That verdict replaces the one about the build, unless the build has a new failure.
     fn judge_own_files<'a>(&'a self, checked: &mut Vec<GateCheck<'a>>) {
         let own = self.plan.scenarios.iter().map(Arc::as_ref).filter(|scenario| is_own(scenario));
-        for verdict in run_own_files(own, self.options, &self.invocation) {
-            match checked.iter_mut().find(|known| std::ptr::eq(known.scenario, verdict.scenario)) {
+        let watcher = Watcher::new(self.options.depth, None, self.is_quiet);
+        for verdict in run_own_files(own, &self.moved, self.options, &self.invocation, &watcher) {
+            match checked.iter_mut().find(|known| known.scenario.file == verdict.scenario.file) {
                 Some(known) if known.is_wrong() => {}
                 Some(known) => *known = verdict,
                 None => checked.push(verdict),
@@ -94,15 +98,22 @@ impl RealGate {
             seconds: 0.0,
             counts: Counts::of(scenario, &summary),
         };
-        let sanlock = Some(self.build.external().0.name().to_owned());
-        let mut judged = CheckResult { sanlock, advice: None, ..evidence.judge() };
+        let is_unnamed = |found: &ViolatedProperty| !evidence.expected.names(found.first_property());
+        let has_unnamed = evidence.breaches.iter().any(is_unnamed);
+        // The user's own files get a second verdict, about what they say.
+        let mut facts = CampaignFacts::without_file(evidence);
+        facts.sanlock = Some(self.build.external().0.name().to_owned());
+        if new.is_none() {
+            facts.policy = Policy::ComparedWithReference;
+        }
+        let mut judged = CheckResult { advice: None, ..facts.judge() };
         let reference = if self.baseline.is_some() { "the baseline" } else { &format!("the engine's {profile}") };
-        match new {
-            Some(run) => {
-                judged.why = format!("{}; {reference} does not fail in this way", run.outcome.verdict);
+        match (new, &judged.property) {
+            (Some(run), _) => judged.why = format!("{}; {reference} does not fail in this way", run.outcome.verdict),
+            (None, Some(property)) if has_unnamed && judged.unrepeatable.is_none() => {
+                judged.why = format!("{property} is violated, as by {reference}")
             }
-            None if judged.unrepeatable.is_none() => mark_as_expected(&mut judged, reference),
-            None => {}
+            _ => {}
         }
         judged
     }
@@ -116,15 +127,4 @@ fn by_scenario<'a>(runs: &'a [JudgedRun], plan: &'a Plan) -> Vec<(&'a Scenario, 
         groups.entry((&scenario.name, &scenario.file)).or_insert((scenario, Vec::new())).1.push(run);
     }
     groups.into_values().collect()
-}
-
-/// Makes a result count as expected, because it has no new violation. Rewords the reason for a known violation that the
-/// scenario does not name. If an expected violation did not show, changes the verdict from undecided to holds.
-fn mark_as_expected(judged: &mut CheckResult, reference: &str) {
-    match (&judged.property, judged.standing) {
-        (Some(property), Expectation::Unexpected) => judged.why = format!("{property} is violated, as by {reference}"),
-        (None, _) if judged.verdict == CampaignVerdict::Undecided => judged.verdict = CampaignVerdict::Holds,
-        _ => {}
-    }
-    judged.standing = Expectation::Expected;
 }

@@ -3,6 +3,7 @@
 mod crashes;
 #[path = "../../../../tests/support/depth.rs"]
 mod depth;
+mod operations;
 mod recorded;
 mod safe;
 mod vdsm;

@@ -12,10 +12,10 @@ use super::super::host::{HostState, IoKind};
 use super::super::machine::{Footprint, Machine, Turn};
 use super::super::setting::HOSTS;
 use super::super::{ALL_HOSTS, Action, HostStep, Looks, State, Timed, ViolationKind};
+use crate::checker::panics::catch_quietly;
 use crate::checker::timed::summary::Scratch;
 use lease_core::api::{Slot, Task};
 use lease_core::numbers::Second;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// One thing that a host does.
 #[derive(Clone, Debug)]
@@ -228,7 +228,7 @@ impl Timed {
                 let what = if is_common_tick { HostStep::Tick } else { action.what };
                 let host = self.host(&row, index);
                 // The space does not remember the turns of a step, so the step runs again. It may panic.
-                let executed = catch_unwind(AssertUnwindSafe(|| self.run_step(&row, index, what)));
+                let executed = catch_quietly(|| self.run_step(&row, index, what));
                 score.add_step(self, Some(step), index, what, host, executed.as_ref().ok());
                 if what == HostStep::Miss && score.misses(index) > 1 {
                     let why = "a clock that misses two ticks together runs slower than any clock of the world can";

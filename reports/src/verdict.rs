@@ -1,0 +1,102 @@
+//! Connects [`scenarios::judge`] with the published form of a verdict, [`CheckResult`].
+
+use crate::results::{
+    CampaignEvidence, CampaignVerdict, CheckResult, Counts, Expectation, Extent, Guided, ViolatedProperty,
+};
+use model::Limits;
+use scenarios::{Evidence, Expected, Gaps, Policy, ProfileName, Ruling, Scenario, Tested, Violations};
+
+/// How many reasons the result of an untested scenario names.
+const DOUBTS_MAX: usize = 3;
+
+/// All that is known of a campaign. A caller that learns more adds it here and judges again, and changes no verdict.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct CampaignFacts<'a> {
+    pub campaign: CampaignEvidence<'a>,
+    pub policy: Policy,
+    /// See [`CheckResult::guided`].
+    pub guided: Option<Guided>,
+    /// See [`CheckResult::sanlock`].
+    pub sanlock: Option<String>,
+    /// The violations that later searches have found. They are no part of the counts.
+    pub further: Vec<ViolatedProperty>,
+    pub(crate) gaps: Gaps,
+    /// Whether the file names its profile.
+    pub(crate) names_profile: bool,
+}
+
+impl<'a> CampaignFacts<'a> {
+    /// For a campaign that is to test all that `scenario` says. For `tested`, see [`Gaps::of`].
+    pub fn new(campaign: CampaignEvidence<'a>, scenario: &Scenario, tested: Option<&Tested>) -> CampaignFacts<'a> {
+        CampaignFacts {
+            sanlock: scenario.external.as_ref().map(|real| real.0.name().to_owned()),
+            gaps: Gaps::of(scenario, tested),
+            names_profile: scenario.profile.is_some(),
+            ..CampaignFacts::without_file(campaign)
+        }
+    }
+
+    pub fn without_file(campaign: CampaignEvidence<'a>) -> CampaignFacts<'a> {
+        let (policy, gaps) = (Policy::AsWritten, Gaps::default());
+        CampaignFacts { campaign, policy, guided: None, sanlock: None, further: Vec::new(), gaps, names_profile: false }
+    }
+}
+
+/// Returns the result of work that an interrupt has left without a verdict. It counts no runs.
+pub fn interrupted(name: &str, profile: ProfileName, expected: &Expected) -> CheckResult {
+    let campaign = CampaignEvidence {
+        scenario: name,
+        profile: profile.id(),
+        expected,
+        breaches: Vec::new(),
+        stale: Vec::new(),
+        extent: Extent::Cut("interrupted"),
+        stopped: None,
+        first_seed: 0,
+        digest: 0,
+        unrepeatable: None,
+        limits: Limits::FAULT_MODEL,
+        seconds: 0.0,
+        counts: Counts::default(),
+    };
+    CheckResult { why: "interrupted before this test was finished".to_owned(), ..campaign.judge() }
+}
+
+/// Returns the two fields in which results publish the ruling on this evidence.
+pub(crate) fn published(ruling: Ruling, evidence: &Evidence<'_>) -> (CampaignVerdict, Expectation) {
+    let verdict = match ruling {
+        Ruling::NotExercised => CampaignVerdict::NotExercised,
+        _ if evidence.violations != Violations::None => CampaignVerdict::Violated,
+        Ruling::LikeReference if !evidence.gaps.is_empty() && *evidence.expected == Expected::Holds => {
+            CampaignVerdict::NotExercised
+        }
+        Ruling::Holds
+        | Ruling::LikeReference
+        | Ruling::StaleCount
+        | Ruling::ExpectationRefuted
+        | Ruling::Contradictory => CampaignVerdict::Holds,
+        _ => CampaignVerdict::Undecided,
+    };
+    (verdict, standing(ruling))
+}
+
+pub fn standing(ruling: Ruling) -> Expectation {
+    match ruling {
+        _ if ruling.is_green() => Expectation::Expected,
+        Ruling::Unfinished | Ruling::ExpectationOpen | Ruling::NotExercised => Expectation::Undecided,
+        _ => Expectation::Unexpected,
+    }
+}
+
+/// Says what a file has that was ignored, or else why its limits on harm are open. `None`: there is neither.
+pub fn reason_of_gaps(gaps: &Gaps) -> Option<String> {
+    if !gaps.ignored.is_empty() {
+        return Some(format!("a part of the file was not tested: {}", gaps.ignored.join(" ").trim_end_matches('.')));
+    }
+    let mut reasons = gaps.doubts.iter().take(DOUBTS_MAX).map(|(reason, _)| reason.clone()).collect::<Vec<_>>();
+    if gaps.doubts.len() > DOUBTS_MAX {
+        reasons.push(format!("and {} more", gaps.doubts.len() - DOUBTS_MAX));
+    }
+    (!reasons.is_empty()).then(|| format!("the limits on harm were not tested: {}", reasons.join("; ")))
+}

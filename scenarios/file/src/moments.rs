@@ -1,0 +1,145 @@
+//! Moves the outages of a script.
+//!
+//! What an outage costs depends on the *moment of the outage*: the age of the last renewal when it begins. A fixed time
+//! in a file tries about one moment. If the file has limits, its other faults move like outages, because the wait for a
+//! dead host depends on that age, too.
+
+use crate::durations::LONGEST;
+use crate::origin::is_users;
+use crate::random::Range;
+use crate::scenario::{Anchor, Command, Moment, Scenario, ScriptedEvent};
+use crate::vms::VmCommand;
+use model::setup::Host;
+
+const SECOND: u64 = 1_000_000;
+
+/// The setting that postpones the outages of a file.
+pub const DELAY_KEY: &str = "outage_delay";
+
+/// Whether an event has a time of its own. One that waits for a ballot or a kill is aimed at that, and must stay there.
+fn has_own_time(event: &ScriptedEvent) -> bool {
+    use Moment::{Grant, Join, Renewal, Up, VmUp};
+    matches!(event.anchor, Anchor::Start | Anchor::After { what: Grant | Join | Renewal | Up | VmUp, .. })
+}
+
+/// Whether an event takes the storage with the leases away from a host, at a time of its own. A cut that the scenario
+/// allows to kill is no such outage.
+pub fn is_outage(scenario: &Scenario, event: &ScriptedEvent) -> bool {
+    let has_leases = |storage: u8| scenario.lockspaces.iter().any(|lockspace| lockspace.storage == storage);
+    matches!(event.command, Command::Cut(_, only) if only.is_none_or(has_leases))
+        && !event.host.is_some_and(|host| scenario.forbidden().kills_allowed_on.contains(Host(host)))
+        && has_own_time(event)
+}
+
+/// Whether a command only ends a fault.
+pub fn is_repair(command: &Command) -> bool {
+    use Command::{Mend, PowerOn, Resume, StartDaemon, Vm};
+    matches!(command, Mend | PowerOn | Resume(_) | StartDaemon | Vm(VmCommand::SwitchOn | VmCommand::Resume(_)))
+}
+
+/// Returns the stated times of `restart_within` and `active_within`.
+fn time_limits(scenario: &Scenario) -> impl Iterator<Item = Range> {
+    scenario.vms.iter().filter_map(|vm| vm.back).chain(scenario.lvm.volumes.iter().filter_map(|volume| volume.back))
+}
+
+/// Whether the file has a limit on harm, or is a user's and has one on time.
+pub fn has_limits(scenario: &Scenario) -> bool {
+    scenario.limits_harm() || time_limits(scenario).next().is_some() && is_users(scenario)
+}
+
+pub(crate) fn moving_faults(scenario: &Scenario) -> impl Iterator<Item = &ScriptedEvent> {
+    let has_limits = has_limits(scenario);
+    let is_limited_fault =
+        move |event: &ScriptedEvent| has_limits && event.command.fault().is_some() && has_own_time(event);
+    scenario.script.iter().filter(move |event| is_outage(scenario, event) || is_limited_fault(event))
+}
+
+/// Returns the events that may end a fault.
+fn repairs_of<'a>(scenario: &'a Scenario, fault: &'a ScriptedEvent) -> impl Iterator<Item = &'a ScriptedEvent> {
+    scenario.script.iter().filter(move |event| {
+        is_repair(&event.command)
+            && fault.lasts.is_none()
+            && (event.command == Command::Mend) == matches!(fault.command, Command::Cut(..))
+            && event.host.zip(fault.host).is_none_or(|(one, other)| one == other)
+            && (event.anchor != fault.anchor || event.at.high >= fault.at.low)
+    })
+}
+
+/// Says why a move would change what the file means. `None`: it would not.
+fn obstacle(scenario: &Scenario) -> Option<&'static str> {
+    let has_other_anchor = |fault: &ScriptedEvent| {
+        repairs_of(scenario, fault).any(|repair| repair.anchor != fault.anchor && has_own_time(repair))
+    };
+    if moving_faults(scenario).any(has_other_anchor) {
+        Some("a fault and its repair count from different moments")
+    } else if !scenario.limits_harm() && time_limits(scenario).any(|limit| limit.low > 0) {
+        Some("a limit on time has a lower bound")
+    } else {
+        None
+    }
+}
+
+/// Whether the limits of the file need runs with its faults moved.
+pub fn must_try_all(scenario: &Scenario) -> bool {
+    has_limits(scenario) && has_fixed_moment(scenario) && obstacle(scenario).is_none()
+}
+
+/// Says why the limits of the file are tested at only one moment. `None`: they are not.
+pub fn why_only_one(scenario: &Scenario) -> Option<&'static str> {
+    obstacle(scenario).filter(|_| has_limits(scenario) && has_fixed_moment(scenario))
+}
+
+/// Whether the seeds alone do not try all moments of some outage.
+pub fn has_fixed_moment(scenario: &Scenario) -> bool {
+    moving_faults(scenario).any(|fault| fault.at.high - fault.at.low < period_micros(scenario))
+}
+
+/// Returns the longest time between two renewals of a healthy host.
+pub fn period_micros(scenario: &Scenario) -> u64 {
+    let of_lockspaces = (0..scenario.lockspaces.len()).filter_map(|index| scenario.own_io_timeout(index));
+    let io_timeout = scenario.hosts.iter().map(|host| host.io_timeout.high).chain(of_lockspaces.map(u64::from)).max();
+    2 * io_timeout.unwrap_or(0) * SECOND + SECOND / 2
+}
+
+/// Returns the delay with which a seed tests limits on harm, in microseconds. Steps of the golden ratio spread any number
+/// of seeds evenly between two renewals. Whole milliseconds keep the command short that repeats a run.
+pub fn delay_of_seed(scenario: &Scenario, seed: u64) -> u64 {
+    let fraction = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
+    ((period_micros(scenario) / 1_000 * fraction) >> 32) * 1_000
+}
+
+/// Returns how many series of faults have begun up to an event, among those with its anchor. In a file with limits, a
+/// new series begins when the hosts have had time to renew after all earlier faults.
+fn series_up_to(scenario: &Scenario, faults: &[&ScriptedEvent], event: &ScriptedEvent, pause_micros: u64) -> u64 {
+    let (mut series, mut calm_from) = (0, 0);
+    for fault in faults.iter().filter(|fault| fault.anchor == event.anchor && fault.at.low <= event.at.low) {
+        series += u64::from(fault.at.low >= calm_from);
+        let repaired = repairs_of(scenario, fault).map(|repair| repair.at.high);
+        // Only the repair of a cut is sure to be its own.
+        let repaired = if matches!(fault.command, Command::Cut(_, None)) { repaired.min() } else { repaired.max() };
+        let end = repaired.unwrap_or(fault.at.high + fault.lasts.map_or(0, |lasts| lasts.high));
+        calm_from = calm_from.max(end.saturating_add(pause_micros));
+    }
+    series
+}
+
+/// Returns the scenario with its faults and its end postponed, but with its old text. The later events with the same
+/// anchor move, too, so all lengths stay. Each series of faults moves once more than the one before, whose end may
+/// have fixed the times of the renewals.
+pub fn delayed(scenario: &Scenario, micros: u64) -> Scenario {
+    let later = |time: Range, times: u64| {
+        let [low, high] =
+            [time.low, time.high].map(|end| end.saturating_add(micros.saturating_mul(times)).min(LONGEST));
+        Range::new(low, high)
+    };
+    let pause_micros = if has_limits(scenario) { period_micros(scenario) } else { u64::MAX };
+    let mut faults = moving_faults(scenario).collect::<Vec<_>>();
+    faults.sort_by_key(|fault| fault.at.low);
+    let (mut moved, mut most) = (scenario.clone(), 1);
+    for event in &mut moved.script {
+        let series = series_up_to(scenario, &faults, event, pause_micros);
+        (event.at, most) = (later(event.at, series), most.max(series));
+    }
+    moved.run.duration = later(scenario.run.duration, most);
+    moved
+}

@@ -1,0 +1,154 @@
+//! Decides whether a file meets what the row of a key asks for.
+
+use super::entries::Entry;
+use super::worlds::{self, Counterpart};
+use crate::faults::Fault;
+use crate::language::usage::{BALLOTS, Need, POOL, RUNS, WITH_RESOURCE, WITH_TIME};
+use crate::profile::ProfileName;
+use crate::scenario::{Scenario, client_of};
+use crate::vms::{Resume, StorageKind};
+use model::checker::faults::PlannedFault;
+use model::checker::plan::Plan;
+use toml::{Table, Value};
+
+/// Why something has no effect. `words.rs` has a sentence for each.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Reason {
+    /// With the value of `world`. The counterpart is `None` for all that is no fault.
+    NotInWorld(&'static str, Option<Counterpart>),
+    OneLockspace,
+    NoFaultKinds,
+    OwnOfHosts,
+    OwnOfLockspaces,
+    OnlyOfHost,
+    NotOfVerb,
+    AnyHost,
+    NoVms,
+    NoQueuedIo,
+    HardStorage,
+    NoProcesses,
+    NoIndex,
+    HasLease,
+    WithoutLeases,
+    NoKillCommand,
+    NoRecovery,
+    /// With the profile that `[run]` names.
+    OtherProfile(ProfileName),
+    ImpossibleProfile,
+    /// With the profile that `only` names.
+    OnlyUnder(ProfileName),
+    /// With the profile to which a list of behaviours does not apply.
+    NotUnder(ProfileName),
+    NoWatchdog,
+    OnlyGuestsMeasured,
+    ReleaseEndsDowntime,
+    HarmAccepted(ProfileName),
+    OfSanlockAlone {
+        has_vms: bool,
+    },
+}
+
+/// `None`: the entry is used.
+pub(super) fn why_unused(scenario: &Scenario, file: &Table, entry: &Entry<'_>) -> Option<Reason> {
+    if entry.row.usage.places & worlds::place_of(scenario).0 == 0 {
+        return Some(not_in_world(scenario, entry));
+    }
+    if entry.is_only_tolerated() {
+        return Some(Reason::NotOfVerb);
+    }
+    if entry.table == "cluster" && has_each_host_its_own(file, entry) {
+        return Some(Reason::OwnOfHosts);
+    }
+    unmet(entry.row.usage.need?, scenario, entry)
+}
+
+fn not_in_world(scenario: &Scenario, entry: &Entry<'_>) -> Reason {
+    let fault = match (entry.table, entry.row.key) {
+        ("", "event") => scenario.script.get(entry.index).and_then(|event| event.command.fault()),
+        (_, "drift_ppm") if !entry.has_default() => Some(Fault::Drift),
+        _ => entry.fault,
+    };
+    Reason::NotInWorld(worlds::place_of(scenario).1, fault.map(|fault| worlds::counterpart(scenario, fault)))
+}
+
+fn has_each_host_its_own(file: &Table, entry: &Entry<'_>) -> bool {
+    // A host with `watchdog = false` keeps the cluster's timeout.
+    let replaces = |own: &Value| !own.is_bool() || entry.value.is_bool();
+    let hosts = file.get("host").and_then(Value::as_array).map_or(&[][..], Vec::as_slice);
+    !hosts.is_empty() && hosts.iter().all(|host| host.get(entry.row.key).is_some_and(replaces))
+}
+
+fn unmet(need: Need, scenario: &Scenario, entry: &Entry<'_>) -> Option<Reason> {
+    let (place, plan) = (worlds::place_of(scenario).0, scenario.check.as_ref().map(|check| &check.plan));
+    let (has_vms, has_volumes) = (!scenario.vms.is_empty(), !scenario.lvm.is_empty());
+    let is_judged = |profile| scenario.judged_profiles().any(|judged| judged == profile);
+    let (is_met, reason) = match need {
+        Need::Vms => (has_vms, Reason::NoVms),
+        Need::FailingIo if has_vms || has_volumes => {
+            (scenario.storages.get(entry.index)?.kind != StorageKind::Hard, Reason::HardStorage)
+        }
+        Need::QueuedIo | Need::FailingIo => (has_vms || has_volumes, Reason::NoQueuedIo),
+        Need::Processes => (has_processes(scenario), Reason::NoProcesses),
+        Need::ProcessesOrVolumes => (has_volumes || has_processes(scenario), Reason::NoProcesses),
+        Need::Index => (!scenario.indices.is_empty(), Reason::NoIndex),
+        Need::SingleHost => (entry.table == "host", Reason::OnlyOfHost),
+        Need::FollowingLockspace => {
+            let follows = |index| has_lockspace(scenario, index) && scenario.own_io_timeout(index).is_none();
+            ((0..scenario.lockspaces.len()).any(follows), Reason::OwnOfLockspaces)
+        }
+        Need::SearchedLockspace => (has_lockspace(scenario, entry.index), Reason::OneLockspace),
+        Need::SearchedArea => (entry.table != "resource" || place & WITH_RESOURCE != 0, not_in_world(scenario, entry)),
+        Need::TimeForNumber => (place & WITH_TIME != 0 || entry.value.is_bool(), not_in_world(scenario, entry)),
+        Need::SilentHosts => {
+            (!matches!(plan, Some(Plan::Ballots(plan)) if !plan.silent_hosts), not_in_world(scenario, entry))
+        }
+        Need::ChoiceOfHost => (entry.fault != Some(Fault::GhostLands), Reason::AnyHost),
+        Need::JudgedFault => {
+            let only = scenario.faults.get(entry.fault?).as_ref()?.only?;
+            (is_judged(only), Reason::OnlyUnder(only))
+        }
+        Need::FaultKinds => {
+            (entry.value.as_integer() == Some(0) || !PlannedFault::all_of(plan?).is_empty(), Reason::NoFaultKinds)
+        }
+        Need::NoLease => {
+            let vm = scenario.vms.get(entry.index)?;
+            (vm.lease.is_none() || vm.resume == Resume::Kill || is_judged(ProfileName::WithoutLeases), Reason::HasLease)
+        }
+        Need::Leases => {
+            let has_lease = scenario.vms.get(entry.index)?.lease.is_some();
+            (!has_lease || scenario.profile != Some(ProfileName::WithoutLeases), Reason::WithoutLeases)
+        }
+        Need::KillCommand => (scenario.lvm.groups.get(entry.index)?.kill_command.is_some(), Reason::NoKillCommand),
+        Need::Recovery => (scenario.run.heal, Reason::NoRecovery),
+        Need::JudgedResult => return why_not_judged(scenario, entry.row.key.parse().ok()?),
+        Need::FittingProfile => {
+            let mut profiles = scenario.judged_profiles().chain(scenario.hosts.iter().filter_map(|host| host.profile));
+            let fits = profiles.any(|profile| profile.is_sanlock() == (entry.row.key == "with"));
+            (fits, Reason::NotUnder(scenario.usual_profile()))
+        }
+    };
+    (!is_met).then_some(reason)
+}
+
+pub(super) fn has_processes(scenario: &Scenario) -> bool {
+    scenario.workload.processes.high > 0 || scenario.script.iter().any(|event| client_of(&event.command).is_some())
+}
+
+/// Whether the runs or the world have the lockspace with this index.
+fn has_lockspace(scenario: &Scenario, index: usize) -> bool {
+    match worlds::place_of(scenario).0 {
+        RUNS => true,
+        BALLOTS | POOL => scenario.resources.iter().any(|resource| usize::from(resource.lockspace) == index),
+        _ => index == 0,
+    }
+}
+
+/// Says why the result that `[expect]` states for a profile is not judged. `None`: it is.
+fn why_not_judged(scenario: &Scenario, stated: ProfileName) -> Option<Reason> {
+    let is_inherited = stated == ProfileName::Sanlock385 && scenario.expect_sanlock_5_1.is_none();
+    let applies = |profile| profile == stated || is_inherited && profile == ProfileName::Sanlock51;
+    if scenario.judged_profiles().any(applies) {
+        return None;
+    }
+    Some(scenario.profile.map_or(Reason::ImpossibleProfile, Reason::OtherProfile))
+}

@@ -1,0 +1,197 @@
+//! The one function that makes verdicts, for campaigns, searches, comparisons of settings and tests of advice.
+//!
+//! A caller states its [`Evidence`] in full, because that type has no default. It gets a *ruling*: the verdict with its
+//! reason. Only [`Ruling::is_green`] says that a scenario has passed.
+
+use crate::study::tested::{Tested, limits_time};
+use scenario_file::scenario::{Expected, Scenario};
+use scenario_file::unused::unused;
+
+/// All on which a verdict depends.
+#[derive(Clone, Copy, Debug)]
+pub struct Evidence<'a> {
+    pub expected: &'a Expected,
+    pub policy: Policy,
+    pub violations: Violations,
+    pub reach: Reach,
+    pub gaps: &'a Gaps,
+    /// Whether one seed has given two different runs, or two checkers two results.
+    pub is_contradictory: bool,
+}
+
+/// How the expectation of the file applies.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Policy {
+    AsWritten,
+    /// The scenario is broken on purpose. If its violation does not show, the checks do not work.
+    SelfTest,
+    /// The same with a real sanlock, where any violation will do. A build that fails here in another way does so in
+    /// other runs, too.
+    SelfTestOfBuild,
+    /// A real sanlock need not show an expected violation.
+    BuildMayHaveFixedIt,
+    /// Each failure of these runs of a real sanlock is one that its reference has, too. Only a new one would count.
+    ComparedWithReference,
+}
+
+/// Which violations have shown.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Violations {
+    None,
+    Expected,
+    /// Only expected ones, but another expected one was searched in vain.
+    PartOfExpected,
+    Unexpected,
+}
+
+/// How far the work has come.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Reach {
+    /// It has ended early.
+    Cut,
+    /// One seed was run, to see what it does. It need not show an expected violation.
+    OneSeed,
+    AllSeeds,
+    /// A search has seen as many states as it was to.
+    Bound,
+    AllStates {
+        /// Whether a host owns something in any of them. The rules also hold if nothing ever happens.
+        has_owner: bool,
+        /// Whether the file states another number of them.
+        has_stale_count: bool,
+    },
+}
+
+/// What a file says, and the work has not tested.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct Gaps {
+    /// A sentence for each fault or expectation that nothing uses.
+    pub ignored: Vec<String>,
+    /// The faults and events that happened in no run.
+    pub never_happened: Vec<String>,
+    /// See [`Tested::doubts`].
+    pub doubts: Vec<(String, u64)>,
+}
+
+impl Gaps {
+    /// Returns the gaps that the file itself and the `tested` runs show. `None`: the work was not about limits on harm.
+    pub fn of(scenario: &Scenario, tested: Option<&Tested>) -> Gaps {
+        let ignored = unused(scenario).into_iter().filter(|key| key.is_demand).map(|key| key.to_string()).collect();
+        Gaps {
+            ignored,
+            never_happened: tested.map_or(Vec::new(), Tested::never_drawn),
+            doubts: tested.map_or(Vec::new(), |tested| tested.doubts(scenario)),
+        }
+    }
+
+    /// Returns a sentence if the file demands something that runs without checks cannot judge. They only measure harm.
+    pub fn of_unchecked_runs(scenario: &Scenario) -> Option<String> {
+        let sentence = "restart_within and active_within are not judged here. `leaselab gate` judges them.";
+        limits_time(scenario).then(|| sentence.to_owned())
+    }
+
+    pub fn is_empty(&self) -> bool {
+        *self == Gaps::default()
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Ruling {
+    // The scenario has failed.
+    Contradictory,
+    Violated,
+    SelfTestFailed,
+    /// A complete search has shown that an expected violation does not exist.
+    ExpectationRefuted,
+    /// No host owns anything in any state.
+    Vacuous,
+    StaleCount,
+
+    // It has neither failed nor passed.
+    Unfinished,
+    /// An expected violation did not show, but other seeds might show it.
+    ExpectationOpen,
+    NotExercised,
+
+    // It has passed.
+    Holds,
+    ViolatedAsExpected,
+    HoldsWithinBound,
+    /// See [`Policy::ComparedWithReference`].
+    LikeReference,
+}
+
+impl Ruling {
+    pub fn is_green(self) -> bool {
+        matches!(self, Ruling::Holds | Ruling::ViolatedAsExpected | Ruling::HoldsWithinBound | Ruling::LikeReference)
+    }
+}
+
+impl<'a> Evidence<'a> {
+    /// For runs that have all ended, and of which none may fail, whatever their file accepts.
+    pub fn of_finished_runs(has_failed: bool, gaps: &'a Gaps) -> Evidence<'a> {
+        let violations = if has_failed { Violations::Unexpected } else { Violations::None };
+        let (policy, reach) = (Policy::AsWritten, Reach::AllSeeds);
+        Evidence { expected: &Expected::Holds, policy, violations, reach, gaps, is_contradictory: false }
+    }
+}
+
+/// Returns the verdict for this evidence.
+pub fn judge(evidence: &Evidence<'_>) -> Ruling {
+    let Evidence { expected, policy, violations, reach, gaps, is_contradictory } = *evidence;
+    let must_show_violation = matches!(expected, Expected::Violated(_)) && policy != Policy::BuildMayHaveFixedIt;
+    let is_self_test = matches!(policy, Policy::SelfTest | Policy::SelfTestOfBuild);
+    let ruling = match (violations, reach) {
+        _ if is_contradictory => return Ruling::Contradictory,
+        _ if policy == Policy::ComparedWithReference => return Ruling::LikeReference,
+        (Violations::Unexpected, _) if policy != Policy::SelfTestOfBuild => return Ruling::Violated,
+        // No further work would test these, so they count before its extent.
+        _ if !gaps.ignored.is_empty() => Ruling::NotExercised,
+        (Violations::PartOfExpected, _) => Ruling::ExpectationOpen,
+        (Violations::Expected | Violations::Unexpected, _) => Ruling::ViolatedAsExpected,
+        (Violations::None, Reach::Cut) => Ruling::Unfinished,
+        (Violations::None, _) if is_self_test => Ruling::SelfTestFailed,
+        (Violations::None, Reach::Bound) if *expected == Expected::HoldsWithinBound => Ruling::HoldsWithinBound,
+        (Violations::None, Reach::Bound) => Ruling::Unfinished,
+        (Violations::None, Reach::AllSeeds) if must_show_violation => Ruling::ExpectationOpen,
+        (Violations::None, Reach::AllStates { has_owner: false, .. }) => Ruling::Vacuous,
+        (Violations::None, Reach::AllStates { .. }) if must_show_violation => Ruling::ExpectationRefuted,
+        (Violations::None, Reach::AllStates { has_stale_count: true, .. }) => Ruling::StaleCount,
+        (Violations::None, Reach::OneSeed | Reach::AllSeeds | Reach::AllStates { .. }) => Ruling::Holds,
+    };
+    if ruling.is_green() && !gaps.is_empty() { Ruling::NotExercised } else { ruling }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_gap_is_green_and_none_hides_a_violation() {
+        let all_gaps = [
+            Gaps { ignored: vec![String::new()], ..Gaps::default() },
+            Gaps { never_happened: vec![String::new()], ..Gaps::default() },
+            Gaps { doubts: vec![(String::new(), 0)], ..Gaps::default() },
+        ];
+        let all_states = Reach::AllStates { has_owner: true, has_stale_count: false };
+        for gaps in &all_gaps {
+            for expected in &[Expected::Holds, Expected::HoldsWithinBound, Expected::Violated(Vec::new())] {
+                for reach in [Reach::Cut, Reach::OneSeed, Reach::AllSeeds, Reach::Bound, all_states] {
+                    for policy in [Policy::AsWritten, Policy::BuildMayHaveFixedIt] {
+                        let with = |violations| {
+                            judge(&Evidence { expected, policy, violations, reach, gaps, is_contradictory: false })
+                        };
+                        assert!(!with(Violations::None).is_green() && !with(Violations::Expected).is_green());
+                        assert_eq!(with(Violations::Unexpected), Ruling::Violated);
+                    }
+                }
+            }
+        }
+        assert_eq!(judge(&Evidence::of_finished_runs(false, &Gaps::default())), Ruling::Holds);
+    }
+}

@@ -1,0 +1,74 @@
+//! Tests how unused keys are named, and which of them are demands.
+
+use scenarios::{Scenario, catalogue, unused, variants, worlds};
+
+const BALLOTS: &str = "cluster.hosts = 2\nresource = [{ num_hosts = 2 }]\ncheck.world = 'ballots'\n";
+const CLUSTER: &str = "cluster.hosts = 2\ncheck.world = 'cluster'\n";
+const LVM: &str = "volume_group = [{}]\nvolume = [{ on = 'A' }]\ncheck.world = 'lvm'\n";
+
+fn parse(text: &str) -> Scenario {
+    Scenario::parse("x", "x.toml", text).unwrap_or_else(|bad| panic!("{bad}"))
+}
+
+/// Checks the keys that are named. A demand ends in `!`.
+#[track_caller]
+fn check(base: &str, more: &str, expected: &[&str]) {
+    let found = unused(&parse(&format!("{base}{more}")));
+    let keys = found.into_iter().map(|unused| unused.key + if unused.is_demand { "!" } else { "" });
+    assert_eq!(keys.collect::<Vec<_>>(), expected);
+}
+
+#[test]
+fn an_ignored_fault_event_or_expectation_is_a_demand() {
+    check(BALLOTS, "workload.hold = '1s'\nfaults.torn.one_in = 2", &["[faults.torn]!", "[workload]"]);
+    check(BALLOTS, "event = [{ at = '1s', do = 'cut' }, { at = '2s', do = 'cut' }]", &["[[event]] cut!"]);
+    check(BALLOTS, "expect.beyond = true\ncluster.device = 'broken'", &["[cluster] device!"]);
+    check(BALLOTS, "run.bound = '9s'", &["[run] bound!"]);
+    check(CLUSTER, "vm = [{ restart_within = '9s' }]", &["[[vm]] restart_within!"]);
+    check(CLUSTER, "vm = [{}]\nexpect.hardened = 'holds'", &["hardened under [expect]!"]);
+    check(LVM, "check.faults = 1", &["[check] faults!"]);
+    check("", "run.profile = 'hardened'\nfaults.cut.only = 'sanlock_3_8_5'", &["[faults.cut]!"]);
+}
+
+#[test]
+fn a_setting_and_what_the_file_switches_off_are_only_named() {
+    check(BALLOTS, "cluster.device = 'exact'\ncluster.drift_ppm = 0", &["[cluster] device", "[cluster] drift_ppm"]);
+    check(BALLOTS, "lockspace = [{}, {}]", &["[[lockspace]] (table 2)"]);
+    check("", "run = { heal = false, bound = '9s' }", &["[run] bound"]);
+    check("", "run.profile = 'sanlock_3_8_5'\nexpect.hardened = 'holds'", &["hardened under [expect]"]);
+    check("", "cluster.drift_ppm = 9\nhost = [{ drift_ppm = 1 }]", &["[cluster] drift_ppm"]);
+    check("", "vm = [{}]\nworkload.hold = '9s'", &["[workload] hold"]);
+    let event = "event = [{ at = '1s', host = 'A', do = 'shutdown', process = 1 }]";
+    check("", event, &["process under [[event]] shutdown"]);
+}
+
+#[test]
+fn a_key_that_anything_uses_is_not_named() {
+    check("", "run.profile = 'sanlock_5_1'\nexpect.sanlock_3_8_5 = 'holds'", &[]);
+    check("", "cluster.io_timeout = 5\nlockspace = [{ io_timeout = 20 }, {}]", &[]);
+    check("", "cluster.io_timeout = 5\nhost = [{ io_timeout = 20 }, {}]", &[]);
+}
+
+#[test]
+fn a_fault_beside_check_names_the_key_that_does_its_job() {
+    for (world, fault, advice) in [
+        (BALLOTS, "torn", "Use torn_blocks under [check]"),
+        (BALLOTS, "late-write", "Use late_writes under [check]"),
+        (BALLOTS, "power-loss", "Use crashes under [check]"),
+        (BALLOTS, "slow-io", "always has this fault"),
+        (BALLOTS, "kill-wdmd", "a file without [check]"),
+        ("check.world = 'leases'\n", "kill-daemon", "Use daemon_kills under [check]"),
+        (LVM, "cut", "Use fault_kinds = [\"cut\"] under [check]"),
+    ] {
+        let said = parse(&format!("{world}[faults.{fault}]")).without_effect().concat();
+        assert!(said.starts_with(&format!("[faults.{fault}] has no effect")) && said.contains(advice), "{said}");
+    }
+}
+
+#[test]
+fn the_catalogue_ignores_no_demand() {
+    for scenario in catalogue().into_iter().chain(worlds()).chain(variants()) {
+        let found = unused(&scenario);
+        assert!(found.iter().all(|unused| !unused.is_demand), "{}: {found:?}", scenario.name);
+    }
+}

@@ -1,0 +1,173 @@
+//! Describes one verdict of a gate, and how to see it again.
+
+use super::{last_steps, stale};
+use crate::described::{self, DescribedRun, violating_case, wanted_past_others};
+use crate::harness::canary;
+use crate::harness::gate::checked::GateCheck;
+use crate::harness::gate::plan::{SEARCH, is_of_user};
+use crate::harness::origin::{is_generated, is_own};
+use crate::interrupt;
+use crate::run_files::again;
+use crate::selection::word;
+use lease_core::printable::quoted;
+use model::history::Property;
+use reports::account::Account;
+use reports::outcome::{self, lacks_expected_violation};
+use reports::results::CampaignVerdict;
+use scenarios::{Case, Run, Trace};
+
+impl GateCheck<'_> {
+    /// Returns the account of the run that shows the violation. `None`: there is no such run.
+    pub(crate) fn account(&self) -> Option<&Account> {
+        let replay = || Account::of_run(&*self.violating_run()?, &interrupt::may_go_on).ok();
+        self.account.get_or_init(replay).as_ref()
+    }
+
+    /// Says what has made the verdict wrong, as a sentence without its full stop: what happened in its run, or what was
+    /// not tested.
+    pub(crate) fn headline(&self) -> String {
+        let judged = &self.judged;
+        let is_canary = self.scenario.name == canary::NAME && !is_own(self.scenario);
+        match judged.verdict {
+            _ if judged.unrepeatable.is_some() => outcome::headline(judged),
+            CampaignVerdict::Violated => {
+                let account = self.account().filter(|account| account.verdict.property() == judged.property.as_deref());
+                account.map_or_else(|| outcome::headline(judged), |account| account.finding.headline.clone())
+            }
+            _ if is_canary => "The self-test failed".to_owned(),
+            CampaignVerdict::NotExercised if self.answer.is_some() => outcome::headline(judged),
+            CampaignVerdict::NotExercised
+                if !judged.not_exercised.is_empty() && self.tested.doubts(self.scenario).is_empty() =>
+            {
+                format!("Not tested: {} never happened", judged.not_exercised.join(", "))
+            }
+            CampaignVerdict::NotExercised => {
+                let (first, rest) = judged.why.split_at_checked(1).unwrap_or(("", &judged.why));
+                first.to_uppercase() + rest
+            }
+            _ => outcome::headline(judged),
+        }
+    }
+
+    /// Names the kind of a wrong verdict for a list. Only forbidden harm and untested limits need [`Self::headline`]:
+    /// their rule does not say what happened.
+    pub(crate) fn title(&self) -> String {
+        let is_forbidden_harm = self.judged.property.as_deref() == Some(Property::Up.id()) && is_of_user(self.scenario);
+        if is_forbidden_harm || self.judged.verdict == CampaignVerdict::NotExercised {
+            return self.headline();
+        }
+        outcome::headline(&self.judged)
+    }
+
+    /// Returns the command that reproduces the verdict.
+    pub(crate) fn again(&self) -> String {
+        let GateCheck { scenario, profile, judged, answer, mutant, invocation, .. } = self;
+        let mutant_option = mutant.map_or(String::new(), |mutant| format!(" --mutant {}", mutant.name()));
+        match judged.seed {
+            _ if self.retested.is_some() => {
+                format!("leaselab replay {} --expect holds{}", quoted(&judged.scenario), invocation.programs)
+            }
+            // A search has no seed.
+            _ if answer.is_some() => format!("leaselab check {} --profile {profile}{mutant_option}", word(scenario)),
+            _ if lacks_expected_violation(judged) => {
+                format!("leaselab simulate {} --profile {profile}{mutant_option}", invocation.words(scenario))
+            }
+            Some(seed) => {
+                let mut case = Case { route: judged.route(), ..Case::new(scenario, *profile, seed).with(*mutant) };
+                // Without --property, `simulate` would show the worst violation of the seed, and that may be another
+                // one.
+                let is_worst = |property: &Property| *property == Property::Exclusion && judged.past_others().is_none();
+                case.wanted =
+                    judged.property.as_deref().and_then(Property::from_id).filter(|property| !is_worst(property));
+                case.wanted = case.wanted.or(wanted_past_others(judged));
+                again(&case, invocation)
+            }
+            // No single seed shows what is wrong, so name all seeds that the gate may have run.
+            None if is_generated(scenario) => {
+                format!(
+                    "leaselab simulate {} --seeds {}{mutant_option}",
+                    crate::selection::generated_options(scenario),
+                    judged.counts.seeds
+                )
+            }
+            None => {
+                format!(
+                    "leaselab simulate {} --profile {profile} --seeds 0..{SEARCH}{mutant_option}",
+                    invocation.words(scenario)
+                )
+            }
+        }
+    }
+
+    /// Returns the run that shows the violation: the trace of a search, or the violating seed, which is run again.
+    /// `None` if there is no such run, or if the user interrupts it.
+    pub(crate) fn violating_run(&self) -> Option<Box<dyn Run>> {
+        if let Some(run) = &self.retested {
+            return self.judged.property.is_some().then(|| Box::new(run.clone()) as Box<dyn Run>);
+        }
+        Some(match &self.answer {
+            Some(answer) => Box::new(answer.trace()?.clone()),
+            None if lacks_expected_violation(&self.judged) => return None,
+            None => Box::new(
+                DescribedRun::run(&violating_case(&self.judged, self.scenario, self.profile, self.mutant)?)?.run,
+            ),
+        })
+    }
+
+    /// Returns [`GateCheck::violating_run`] with all its lines in memory.
+    pub(crate) fn trace(&self) -> Option<Trace> {
+        let run = self.violating_run()?;
+        if self.retested.is_some() || self.answer.is_some() {
+            return Some(run.head().clone());
+        }
+        let (_, mut trace) =
+            scenarios::record(&violating_case(&self.judged, self.scenario, self.profile, self.mutant)?);
+        trace.story.clone_from(&run.head().story);
+        Some(trace)
+    }
+
+    /// Returns the stack, the log and a sanitizer's report of a real program that has failed in the violating seed,
+    /// which is run again. Empty: there are none.
+    pub(crate) fn crash_report(&self) -> String {
+        let case = violating_case(&self.judged, self.scenario, self.profile, self.mutant);
+        let case = case.filter(|_| self.judged.sanlock.is_some() && self.retested.is_none());
+        case.and_then(|case| DescribedRun::run(&case)).map(|run| run.crash).unwrap_or_default()
+    }
+
+    /// Describes a wrong verdict, with the steps of its run and the command that repeats it.
+    pub(crate) fn failure(&self) -> String {
+        if let Some(text) = stale::failure(self) {
+            return format!("{text}Again: {}\n", self.again());
+        }
+        described::failure(&self.judged, self.profile, self.account(), &self.again())
+            + &self.moment()
+            + &self.last_steps()
+            + &self.crash_report()
+    }
+
+    /// Empty unless the gate has moved the faults of the failing run.
+    fn moment(&self) -> String {
+        let Some(micros) = self.outage_delay else { return String::new() };
+        format!(
+            "In this run, the faults begin {} s later than the file says. The gate tries all moments between two \
+             renewals of a lease, because a real outage can begin at any of them.\n",
+            micros as f64 / 1e6
+        )
+    }
+
+    /// Empty for a user's own scenario, where the mistake is not in the code, unless it takes a fix out of the engine.
+    fn last_steps(&self) -> String {
+        let is_about_engine = !is_own(self.scenario) || !self.scenario.behaviours.without.is_empty();
+        let is_of_code = is_about_engine && self.answer.is_none() && self.retested.is_none();
+        let case = violating_case(&self.judged, self.scenario, self.profile, self.mutant);
+        case.filter(|_| is_of_code && !lacks_expected_violation(&self.judged)).map_or(String::new(), |case| {
+            // The earlier violations of a real build are known ones.
+            last_steps::describe(&Case { wanted: case.wanted.filter(|_| self.judged.sanlock.is_some()), ..case })
+        })
+    }
+
+    /// Returns one line that says what is wrong, and in which scenario.
+    pub(crate) fn line(&self) -> String {
+        format!("{} ({}): {}", self.scenario.name, self.profile, self.judged.why)
+    }
+}

@@ -1,0 +1,161 @@
+//! One verdict of the gate, and the search for a worse violation than its first.
+
+use super::minimum::GateOptions;
+use super::plan::{SEARCH, is_of_user};
+use crate::harness::budget::Budget;
+use crate::harness::campaigns::{Judged, Seeds, Subject, violated_property};
+use crate::harness::check::Answer;
+use crate::harness::origin::is_own;
+use crate::harness::supervisor::Supervisor;
+use crate::harness::worse;
+use crate::invocation::Invocation;
+use lease_core::mutants::Mutant;
+use model::excuse::Excused;
+use model::history::Property;
+use reports::account::Account;
+use reports::harm::HarmIn;
+use reports::outcome::lacks_expected_violation;
+use reports::results::{CheckResult, Expectation, WitnessAdvice};
+use reports::tested::TestedIn;
+use reports::verdict::CampaignFacts;
+use scenarios::{Case, ProfileName, Ruling, RunRequest, Scenario, Tested, Trace};
+use std::sync::OnceLock;
+
+/// How many seeds of a scenario of the catalogue are searched for a worse violation. One bug in the engine can make a
+/// hundred verdicts wrong, and they then search for each other.
+const SEEDS_OF_CATALOGUE: u64 = 10;
+
+/// A verdict of the gate, with the data that explain it.
+pub(crate) struct GateCheck<'a> {
+    pub(crate) scenario: &'a Scenario,
+    pub(crate) profile: ProfileName,
+    /// The verdict, and whether the scenario expects it (`standing`).
+    pub(crate) judged: CheckResult,
+    pub(crate) excused: Excused,
+    pub(crate) harm: HarmIn,
+    pub(crate) tested: Tested,
+    /// The result of the search, if the scenario has a `[check]` part.
+    pub(crate) answer: Option<Answer>,
+    /// The repeated run, if the verdict is about a trace.
+    pub(crate) retested: Option<Trace>,
+    /// The deliberate bug in the engine, if any.
+    pub(crate) mutant: Option<Mutant>,
+    /// The options that the commands about this verdict repeat.
+    pub(crate) invocation: Invocation,
+    /// By how many microseconds the gate has postponed the faults of the user's file to get `scenario`. `None`: it has not.
+    pub(crate) outage_delay: Option<u64>,
+    /// What `judged` was made from. `None`: no further search can add to that.
+    pub(crate) facts: Option<CampaignFacts<'a>>,
+    /// Keeps the result of [`GateCheck::account`].
+    pub(crate) account: OnceLock<Option<Account>>,
+}
+
+impl<'a> GateCheck<'a> {
+    /// Wraps the result of a campaign, without a deliberate bug.
+    pub(crate) fn of_campaign(
+        subject: Subject<'a>,
+        Judged { result: judged, excused, harm, tested, facts }: Judged<'a>,
+    ) -> GateCheck<'a> {
+        GateCheck {
+            scenario: subject.scenario,
+            profile: subject.profile,
+            judged,
+            excused,
+            harm,
+            tested,
+            answer: None,
+            retested: None,
+            mutant: None,
+            invocation: Invocation::default(),
+            outage_delay: None,
+            facts,
+            account: OnceLock::new(),
+        }
+    }
+
+    /// Wraps the result of a search, and keeps its path to a violation.
+    pub(crate) fn of_search(subject: Subject<'a>, answer: Answer) -> GateCheck<'a> {
+        let checked = GateCheck::of_campaign(subject, Judged::of(answer.judged.clone()));
+        GateCheck { answer: Some(answer), ..checked }
+    }
+
+    /// Whether the verdict makes the gate red.
+    pub(crate) fn is_wrong(&self) -> bool {
+        self.judged.standing != Expectation::Expected
+    }
+
+    /// Searches for a worse violation than the one that has ended a campaign, if the verdict is wrong or its scenario
+    /// names its profile.
+    pub(crate) fn search_on(&mut self, gate: GateOptions, supervisor: &dyn Supervisor) {
+        let subject = Subject { scenario: self.scenario, profile: self.profile };
+        let options = gate.campaign(Seeds::Usual(0..0), self.profile);
+        // Such a scenario is there to do harm, so a worse violation says nothing about the engine.
+        let is_meant_to_harm = subject.expects_violation() && !is_own(self.scenario);
+        if self.judged.standing == Expectation::Unexpected {
+            self.add_first_violation(supervisor);
+            if is_meant_to_harm {
+                return;
+            }
+        }
+        let matters = self.answer.is_none()
+            && (self.is_wrong() || self.scenario.profile.is_some())
+            && !lacks_expected_violation(&self.judged);
+        // A guided search for it would take seconds for each of the verdicts that one bug makes wrong.
+        if matters
+            && self.judged.guided.is_none()
+            && worse::may_hide_one(&self.judged, &options)
+            && let Some(facts) = &mut self.facts
+        {
+            let most = if is_own(self.scenario) { SEARCH } else { SEEDS_OF_CATALOGUE };
+            let seeds = (0..most, gate.depth.actions_of_search());
+            worse::search(subject, facts, seeds, &options, Budget::start(None), supervisor);
+            self.judged = facts.judge();
+        }
+    }
+
+    /// The run of a witness goes on to its expected violation. If an earlier violation of that run has made the verdict
+    /// wrong, this makes the verdict describe the earlier one.
+    fn add_first_violation(&mut self, supervisor: &dyn Supervisor) {
+        let (judged, expected) = (&self.judged, self.scenario.expected(self.profile));
+        let described =
+            judged.violations.iter().find(|violation| Some(&violation.property) == judged.property.as_ref());
+        let Some(described) = described.filter(|violation| expected.names(&violation.property)) else { return };
+        let first = Property::from_id(described.first_property()).filter(|first| !expected.names(first.id()));
+        if first.is_none() || self.answer.is_some() || judged.guided.is_some() {
+            return;
+        }
+        let case = Case { wanted: first, ..Case::new(self.scenario, self.profile, described.seed).with(self.mutant) };
+        let outcome = RunRequest::of(&case).go_on(|_| supervisor.may_go_on()).run().outcome;
+        if !outcome.verdict.holds()
+            && let Some(facts) = &mut self.facts
+        {
+            facts.further.push(violated_property(&outcome, 1));
+            self.judged = facts.judge();
+        }
+    }
+
+    /// Whether a witness no longer shows its violation, and nothing unexpected has shown.
+    pub(crate) fn is_stale(&self) -> bool {
+        matches!(self.judged.advice, Some(WitnessAdvice::Stale(_)))
+            && self.judged.standing != Expectation::Unexpected
+            && self.invocation.changes().is_empty()
+    }
+
+    /// Whether `--fail-fast` stops here. A bug that makes a witness or a count of states stale may break a rule later.
+    pub(crate) fn ends_fast_gate(&self) -> bool {
+        let has_stale_count = self.answer.as_ref().is_some_and(|answer| answer.ruling == Ruling::StaleCount);
+        self.is_wrong() && !self.is_stale() && !has_stale_count
+    }
+}
+
+/// Returns the harm in the scenarios about the user's hosts. The others are meant to do harm.
+pub(crate) fn own_harm(checked: &[GateCheck<'_>]) -> Vec<HarmIn> {
+    let own = checked.iter().filter(|check| is_of_user(check.scenario) && check.harm.has_runs());
+    own.map(|check| check.harm.clone()).collect()
+}
+
+/// Returns what the runs of the scenarios about the user's hosts have tested.
+pub(crate) fn own_tested(checked: &[GateCheck<'_>]) -> Vec<TestedIn> {
+    let own = checked.iter().filter(|check| is_of_user(check.scenario));
+    own.filter_map(|check| TestedIn::new(&check.judged, check.scenario, &check.tested)).collect()
+}

@@ -1,0 +1,116 @@
+//! The guided searches of a gate: a fixed number of expeditions in the deep gate, and all the time of `--budget`.
+//!
+//! They look for what no scenario was written for, so only a violation is a verdict.
+
+use super::checked::GateCheck;
+use super::minimum::GateOptions;
+use super::plan::{Generated, Selection, is_general};
+use crate::harness::budget::Budget;
+use crate::harness::campaigns::{self, CampaignOptions, Judged, Seeds, Subject};
+use crate::harness::supervisor::Supervisor;
+use model::excuse::Excused;
+use reports::results::CampaignVerdict;
+use scenarios::ProfileName;
+use std::time::Duration;
+
+/// The expeditions of a budget begin here, after those of the fixed minimum.
+const MORE_EXPEDITIONS: u64 = 1_000;
+/// The same for the generated scenarios that run without guidance.
+const MORE_GENERATED: u64 = 1_000_000;
+
+/// What searches have done in which only a violation is a verdict.
+#[derive(Default)]
+pub(crate) struct Searched<'a> {
+    pub(crate) runs: u64,
+    /// What the checks have not judged in the runs without a verdict.
+    pub(crate) excused: Excused,
+    /// The violations that their scenarios do not expect.
+    pub(crate) wrong: Vec<GateCheck<'a>>,
+}
+
+impl<'a> Searched<'a> {
+    pub(crate) fn add(&mut self, subject: Subject<'a>, judged: Judged<'a>) {
+        self.push(GateCheck::of_campaign(subject, judged));
+    }
+
+    fn push(&mut self, checked: GateCheck<'a>) {
+        self.runs += checked.judged.runs();
+        if checked.judged.verdict == CampaignVerdict::Violated && checked.is_wrong() {
+            self.wrong.push(checked);
+        } else {
+            self.excused.add(&checked.excused);
+        }
+    }
+
+    /// Runs a campaign for each subject.
+    fn search(&mut self, subjects: &[Subject<'a>], options: CampaignOptions, supervisor: &dyn Supervisor) {
+        let all = campaigns::run(subjects, &CampaignOptions { together: true, ..options }, supervisor);
+        subjects.iter().zip(all).for_each(|(subject, judged)| self.add(*subject, judged));
+    }
+
+    /// Runs a campaign over generated scenarios, unless one of them has a violation already.
+    fn search_generated(&mut self, generated: &'a Generated, options: CampaignOptions, supervisor: &dyn Supervisor) {
+        if !generated.has_violation() {
+            let options = CampaignOptions { generated: true, together: true, ..options };
+            let mut judged = campaigns::run(&[generated.subject()], &options, supervisor).remove(0);
+            self.add(generated.subject_of(&mut judged), judged);
+        }
+    }
+}
+
+/// Returns the scenarios that a guided search looks at: those that must hold, and of the catalogue only the general
+/// ones.
+fn subjects(selection: &Selection) -> Vec<Subject<'_>> {
+    let simulated = selection.scenarios.iter().filter(|scenario| scenario.check.is_none());
+    let chosen = simulated.filter(|scenario| !selection.is_catalogue || is_general(scenario));
+    let subjects = chosen.map(|scenario| Subject { scenario, profile: scenario.usual_profile() });
+    subjects.filter(|subject| !subject.expects_violation()).collect()
+}
+
+fn guided(gate: GateOptions, expeditions: Seeds) -> CampaignOptions {
+    CampaignOptions { guided: true, ..gate.campaign(expeditions, ProfileName::Hardened) }
+}
+
+/// The expeditions of the deep gate in each general scenario, and in each family of generated ones.
+const EXPEDITIONS: u64 = 1;
+const EXPEDITIONS_OF_GENERATED: u64 = 3;
+
+/// Runs the expeditions of the deep gate.
+pub(crate) fn fixed<'a>(selection: &'a Selection, gate: GateOptions, supervisor: &dyn Supervisor) -> Searched<'a> {
+    let (mut searched, subjects) = (Searched::default(), subjects(selection));
+    // An expedition uses one thread, so the scenarios run side by side.
+    let one = CampaignOptions { jobs: 1, together: true, ..guided(gate, Seeds::Range(0..EXPEDITIONS)) };
+    let search = |subject: &Subject<'a>| campaigns::run(&[*subject], &one, supervisor).remove(0);
+    let all = scenarios::map_in_parallel(subjects.iter(), gate.jobs, &|| supervisor.may_begin(), search);
+    subjects.iter().zip(all).for_each(|(subject, judged)| searched.add(*subject, judged));
+    for generated in selection.generated.iter().chain(&selection.generated_5) {
+        searched.search_generated(generated, guided(gate, Seeds::Range(0..EXPEDITIONS_OF_GENERATED)), supervisor);
+    }
+    searched
+}
+
+/// Spends a budget. With the catalogue, half of it goes to generated scenarios, and of that one half to their plain
+/// runs, which try more of them. Those for sanlock 5 get as much as the others.
+pub(crate) fn spend<'a>(
+    selection: &'a Selection,
+    gate: GateOptions,
+    budget: Duration,
+    supervisor: &dyn Supervisor,
+) -> Searched<'a> {
+    let mut searched = Searched::default();
+    let whole = Budget::start(Some(budget));
+    let options = |part: u32| CampaignOptions {
+        budget: whole.left().min(Some(budget / part)),
+        ..guided(gate, Seeds::timed_from(MORE_EXPEDITIONS))
+    };
+    searched.search(&subjects(selection), options(if selection.generated.is_some() { 2 } else { 1 }), supervisor);
+    for generated in selection.generated.iter().chain(&selection.generated_5) {
+        searched.search_generated(generated, options(8), supervisor);
+        let plain = CampaignOptions { guided: false, seeds: Seeds::timed_from(MORE_GENERATED), ..options(8) };
+        searched.search_generated(generated, plain, supervisor);
+    }
+    for checked in &mut searched.wrong {
+        checked.mutant = gate.mutant_of(checked.profile);
+    }
+    searched
+}

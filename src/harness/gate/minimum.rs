@@ -1,0 +1,524 @@
+//! Carries out the fixed minimum, in the steps of [`super::plan`].
+//!
+//! A subject that must hold gets its campaign in two steps: a few first seeds with the pinned ones, and later the rest.
+//! A subject that expects violations runs its witnesses, and if it is a user's file, that campaign as well.
+
+use super::checked::{GateCheck, own_tested};
+use super::moments::{self, MovedScenarios};
+use super::plan::{Depth, Generated, SEARCH, Selection, Step, Steps, USUAL_ACTIONS};
+use super::regressions::Regression;
+use super::{guided, variants};
+use crate::harness::campaigns::{self, CampaignOptions, GrowingCampaign, Judged, Seeds, Subject};
+use crate::harness::canary;
+use crate::harness::check::{self, Answer, CheckerChoice, is_for_stateright};
+use crate::harness::origin::is_own;
+use crate::harness::supervisor::{Supervisor, Update};
+use crate::invocation::Invocation;
+use crate::misuse::Misuse;
+use lease_core::mutants::Mutant;
+use lease_core::printable::shown;
+use model::checker::search::{Order, Stop};
+use model::excuse::Excused;
+use reports::results::{CampaignVerdict, CheckResult, Expectation};
+use reports::verdict;
+use scenarios::conversations::{
+    Conversation, Different, broken_timelines_in, conversations, conversations_of_sanlock_5,
+};
+use scenarios::sequences::{self, Search};
+use scenarios::{Case, Policy, ProfileName, Scenario, map_in_parallel};
+use std::collections::BTreeMap;
+use std::mem::discriminant;
+
+/// A bug in the engine may enlarge a state space. The search stops when the space has this many times the expected
+/// states.
+const GROWTH_MAX: u64 = 4;
+/// The memory for a search, in bytes.
+const WORLDS_MEMORY: u64 = 2 << 30;
+
+#[derive(Clone, Copy)]
+pub(crate) struct GateOptions {
+    pub(crate) depth: Depth,
+    /// The number of threads.
+    pub(crate) jobs: usize,
+    /// Whether all checks are skipped, to see that the canary notices that.
+    pub(crate) blind: bool,
+    /// Whether the gate ends at the first wrong verdict that is not stale.
+    pub(crate) fail_fast: bool,
+    /// A deliberate bug in the hardened engine, to see that the gate finds it.
+    pub(crate) mutant: Option<Mutant>,
+}
+
+impl GateOptions {
+    pub(crate) fn new(depth: Depth, jobs: usize) -> GateOptions {
+        GateOptions { depth, jobs, blind: false, fail_fast: false, mutant: None }
+    }
+
+    /// Returns the options for a campaign over these seeds under a profile, with the gate's threads, deliberate bug and
+    /// `blind`.
+    pub(crate) fn campaign(self, seeds: Seeds, profile: ProfileName) -> CampaignOptions {
+        CampaignOptions { blind: self.blind, mutant: self.mutant_of(profile), ..CampaignOptions::new(seeds, self.jobs) }
+    }
+
+    /// Returns the deliberate bug for runs under this profile. `None` for all profiles but `hardened`.
+    pub(crate) fn mutant_of(self, profile: ProfileName) -> Option<Mutant> {
+        self.mutant.filter(|_| profile == ProfileName::Hardened)
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct Findings<'a> {
+    /// The verdicts of all campaigns and searches so far, right and wrong.
+    pub(crate) checked: Vec<GateCheck<'a>>,
+    /// The answers and timelines that differ from the recorded ones.
+    pub(crate) different: Vec<Different>,
+    /// How many runs the guided searches and the variants have made.
+    pub(crate) further_runs: u64,
+    /// What the checks have not judged in those runs.
+    pub(crate) further_excused: Excused,
+    /// How many sequences have run, by their number of steps.
+    pub(crate) sequences: Vec<u64>,
+    /// The worlds whose searches have ended at the gate's bound, without a violation.
+    pub(crate) bounded_searches: Vec<Subject<'a>>,
+    /// An undecided result for each subject and trace that an interrupt or `fail_fast` has left without a verdict.
+    pub(crate) unfinished: Vec<CheckResult>,
+}
+
+impl<'a> Findings<'a> {
+    pub(crate) fn add_unfinished(&mut self, Subject { scenario, profile }: Subject<'_>) {
+        let is_its = |check: &GateCheck<'_>| check.scenario.file == scenario.file && check.profile == profile;
+        if !self.checked.iter().any(is_its) {
+            self.unfinished.push(verdict::interrupted(&scenario.name, profile, scenario.expected(profile)));
+        }
+    }
+
+    /// Returns a line for each warning about the user's scenarios and worlds.
+    pub(crate) fn warnings(&self) -> String {
+        let searched = self.checked.iter().filter(|check| check.answer.is_some()).map(|check| check.scenario);
+        let mut lines = Vec::new();
+        for world in searched.chain(self.bounded_searches.iter().map(|it| it.scenario)).filter(|world| is_own(world)) {
+            for line in world.without_effect().iter().map(|sentence| format!("{}: {sentence}\n", shown(&world.name))) {
+                if !lines.contains(&line) {
+                    lines.push(line);
+                }
+            }
+        }
+        reports::tested::lines(&own_tested(&self.checked)) + &lines.concat()
+    }
+
+    /// Returns a sentence if there are settings, and work to which they do not apply.
+    pub(crate) fn unused_settings(&self, invocation: &Invocation) -> Option<&'static str> {
+        let has_fixed_settings = !self.bounded_searches.is_empty()
+            || self.checked.iter().any(|check| check.answer.is_some() || check.retested.is_some());
+        (invocation.settings.is_some() && has_fixed_settings)
+            .then_some("--set does not change recorded runs and model checking, which keep their own settings.")
+    }
+
+    /// Adds the verdicts of these traces.
+    pub(crate) fn test_traces(&mut self, traces: &'a [Regression], fail_fast: bool, supervisor: &dyn Supervisor) {
+        for trace in traces {
+            if fail_fast && self.has_failed_fast() {
+                self.unfinished.push(trace.interrupted());
+                continue;
+            }
+            match trace.check(supervisor) {
+                Some(check) => self.checked.push(check),
+                None => self.unfinished.push(trace.interrupted()),
+            }
+        }
+    }
+
+    /// Removes the results of the `canary` from the verdicts, and returns them. Unless all have passed, they stay.
+    pub(crate) fn take_self_tests(&mut self, canary: &Scenario) -> Vec<CheckResult> {
+        let count = self.checked.iter().take_while(|check| std::ptr::eq(check.scenario, canary)).count();
+        if self.checked[..count].iter().all(|check| check.judged.standing == Expectation::Expected) {
+            self.checked.drain(..count).map(|check| check.judged).collect()
+        } else {
+            Vec::new()
+        }
+    }
+
+    pub(crate) fn has_wrong_verdict(&self) -> bool {
+        self.checked.iter().any(GateCheck::is_wrong)
+    }
+
+    /// See [`GateCheck::ends_fast_gate`].
+    pub(crate) fn has_failed_fast(&self) -> bool {
+        self.checked.iter().any(GateCheck::ends_fast_gate)
+    }
+
+    pub(crate) fn is_red(&self) -> bool {
+        !self.different.is_empty() || self.has_wrong_verdict()
+    }
+}
+
+/// Runs the fixed minimum for these scenarios: first the canary, then the steps of the plan. Ends early after an
+/// interrupt, or with `fail_fast` after a failure.
+pub(crate) fn run<'a>(
+    selection: &'a Selection,
+    canary: &'a Scenario,
+    options: GateOptions,
+    invocation: &Invocation,
+    supervisor: &dyn Supervisor,
+) -> Result<Findings<'a>, Misuse> {
+    let mut gate = Gate::new(&selection.moved, options, invocation, supervisor);
+    let self_tests = canary::run(&ProfileName::ENGINES, options.jobs, options.blind, supervisor);
+    for (profile, judged) in ProfileName::ENGINES.into_iter().zip(self_tests) {
+        gate.store_verdict(GateCheck::of_campaign(Subject { scenario: canary, profile }, Judged::of(judged)));
+    }
+    // If the checks do not notice the canary, no other verdict has a meaning.
+    if gate.findings.checked.iter().any(|canary| canary.judged.verdict != CampaignVerdict::Violated) {
+        return Ok(gate.findings);
+    }
+    let Steps { early, late } = Steps::new(selection, options.depth);
+    let steps = [&early[..], &late].concat();
+    let (mut done, mut total, mut last_begun) = (0, 0, 0);
+    for (index, step) in steps.iter().enumerate() {
+        // A violated property explains a bug better than a differing answer does. So the early steps go on after a
+        // differing answer.
+        let has_failed = gate.findings.has_failed_fast() || index >= early.len() && gate.has_differences();
+        if !supervisor.may_begin() || options.fail_fast && has_failed {
+            break;
+        }
+        // The first seeds show what the later seeds will cost. So estimate again whenever another kind of step begins.
+        if index == 0 || discriminant(step) != discriminant(&steps[index - 1]) {
+            // These costs only serve the progress display.
+            (done, total) = (gate.cost(&steps[..index]), gate.cost(&steps));
+        }
+        supervisor.update(Update::Cost { done, total, of_seed: gate.actions_of(*step) });
+        done = done.saturating_add(gate.cost(&[*step]));
+        last_begun = index;
+        gate.carry_out(*step)?;
+    }
+    for subject in steps[last_begun..].iter().filter_map(|step| step.judged_subject()) {
+        if !supervisor.may_begin() || options.fail_fast && gate.findings.has_failed_fast() && is_own(subject.scenario) {
+            gate.findings.add_unfinished(subject);
+        }
+    }
+    // A bug in the engine breaks timelines, too, and a wrong verdict explains it better.
+    if !gate.findings.has_wrong_verdict() {
+        gate.findings.different.append(&mut gate.broken_timelines);
+    }
+    Ok(gate.findings)
+}
+
+/// Judges the user's files as their author wrote them, with the real sanlock that they carry.
+pub(crate) fn run_own_files<'a>(
+    scenarios: impl Iterator<Item = &'a Scenario>,
+    moved: &'a MovedScenarios,
+    options: GateOptions,
+    invocation: &Invocation,
+    supervisor: &dyn Supervisor,
+) -> Vec<GateCheck<'a>> {
+    let mut gate = Gate::new(moved, options, invocation, supervisor);
+    for scenario in scenarios {
+        if !supervisor.may_begin() || options.fail_fast && gate.findings.has_failed_fast() {
+            break;
+        }
+        let subject = Subject { scenario, profile: scenario.sanlock_profile() };
+        gate.run_first_seeds(subject);
+        gate.run_more_seeds(subject);
+    }
+    gate.findings.checked
+}
+
+struct Gate<'a, 'b> {
+    moved: &'a MovedScenarios,
+    options: GateOptions,
+    invocation: Invocation,
+    supervisor: &'b dyn Supervisor,
+    findings: Findings<'a>,
+    /// They join `findings` at the end, unless a verdict is wrong.
+    broken_timelines: Vec<Different>,
+    /// The campaigns that have had their first seeds without a violation.
+    begun: BTreeMap<SubjectKey, GrowingCampaign<'a>>,
+    /// The mean number of actions in the first seeds of each campaign.
+    actions: BTreeMap<SubjectKey, u64>,
+}
+
+/// Identifies a subject by the address of its scenario, because two files may have one name.
+type SubjectKey = (*const Scenario, &'static str);
+
+fn key(subject: Subject<'_>) -> SubjectKey {
+    (subject.scenario, subject.profile.id())
+}
+
+impl<'a, 'b> Gate<'a, 'b> {
+    fn new(
+        moved: &'a MovedScenarios,
+        options: GateOptions,
+        invocation: &Invocation,
+        supervisor: &'b dyn Supervisor,
+    ) -> Self {
+        Gate {
+            options,
+            invocation: invocation.clone(),
+            moved,
+            supervisor,
+            findings: Findings::default(),
+            broken_timelines: Vec::new(),
+            begun: BTreeMap::new(),
+            actions: BTreeMap::new(),
+        }
+    }
+
+    fn has_differences(&self) -> bool {
+        !self.findings.different.is_empty() || !self.broken_timelines.is_empty()
+    }
+
+    /// Estimates the work of these steps in simulated actions, for the progress display.
+    fn cost(&self, steps: &[Step<'a>]) -> u64 {
+        let cost = |step: &Step<'a>| step.cost(self.options.depth, |_| self.actions_of(*step));
+        steps.iter().map(cost).fold(0, u64::saturating_add)
+    }
+
+    /// Returns the mean number of actions in one seed of a step: as measured in its first seeds, or else
+    /// [`USUAL_ACTIONS`].
+    fn actions_of(&self, step: Step<'a>) -> u64 {
+        let (Step::FirstSeeds(subject) | Step::MoreSeeds(subject)) = step else { return USUAL_ACTIONS };
+        self.actions.get(&key(subject)).copied().unwrap_or(USUAL_ACTIONS)
+    }
+
+    /// Runs one step of the plan, and stores what it finds. Fails if a state space cannot be built.
+    fn carry_out(&mut self, step: Step<'a>) -> Result<(), Misuse> {
+        match step {
+            Step::FirstSeeds(subject) => self.run_first_seeds(subject),
+            Step::Generated(generated, depth) => self.run_generated(generated, depth),
+            Step::Variants(all, depth) => self.store_search(variants::run(all, depth, self.options, self.supervisor)),
+            Step::Sequences(selection) => self.run_sequences(selection),
+            Step::Guided(selection) => self.store_search(guided::fixed(selection, self.options, self.supervisor)),
+            Step::Conversations => self.check_conversations(),
+            Step::Timelines => self.check_timelines(),
+            Step::Witnesses(subject) => {
+                // With `Seeds::Usual`, a scenario that expects violations runs its witnesses.
+                let options = self.options.campaign(Seeds::Usual(0..SEARCH), subject.profile);
+                let judged = campaigns::run(&[subject], &options, self.supervisor).remove(0);
+                self.store_verdict(GateCheck::of_campaign(subject, judged));
+            }
+            Step::World(subject) => self.check_world(subject)?,
+            Step::MoreSeeds(subject) => self.run_more_seeds(subject),
+            Step::Probe(subject) => self.probe(subject)?,
+        }
+        Ok(())
+    }
+
+    /// Stores a verdict with the gate's deliberate bug, after a search for a worse violation. After an interrupt, only an
+    /// unexpected result counts, because the others lack some of their runs.
+    fn store_verdict(&mut self, checked: GateCheck<'a>) {
+        if !self.supervisor.may_begin() && checked.judged.standing != Expectation::Unexpected {
+            return;
+        }
+        let (mutant, invocation) =
+            (self.options.mutant_of(checked.profile), self.invocation.with_outage_delay(checked.outage_delay));
+        let mut checked = GateCheck { mutant, invocation, ..checked };
+        checked.search_on(self.options, self.supervisor);
+        if checked.is_wrong() {
+            self.supervisor.update(Update::Failure(&checked));
+        }
+        self.findings.checked.push(checked);
+    }
+
+    /// Counts the runs of a search, and stores its violations. The deep gate repeats the first seeds of variants, but
+    /// not their verdicts.
+    fn store_search(&mut self, searched: guided::Searched<'a>) {
+        self.findings.further_runs += searched.runs;
+        self.findings.further_excused.add(&searched.excused);
+        for checked in searched.wrong {
+            let is_repeated = |known: &GateCheck<'_>| {
+                std::ptr::eq(known.scenario, checked.scenario) && known.judged.digest == checked.judged.digest
+            };
+            if !self.findings.checked.iter().any(is_repeated) {
+                self.store_verdict(checked);
+            }
+        }
+    }
+
+    /// Runs the first and the pinned seeds of a scenario that must hold, and remembers what a seed costs. A violation
+    /// becomes a verdict at once. Otherwise the campaign is kept for [`Gate::run_more_seeds`].
+    fn run_first_seeds(&mut self, subject: Subject<'a>) {
+        // A growing campaign ignores the seeds of its options.
+        let options = self.options.campaign(Seeds::Usual(0..0), subject.profile);
+        let policy = if subject.scenario.external.is_some() { Policy::BuildMayHaveFixedIt } else { Policy::AsWritten };
+        let mut campaign = GrowingCampaign::new(subject, CampaignOptions { policy, ..options });
+        campaign.check_witnesses(self.supervisor);
+        campaign.grow_to(self.options.depth.first_seeds(subject), self.supervisor);
+        self.actions.insert(key(subject), campaign.mean_actions());
+        campaign.run_early(&subject.scenario.pinned, self.supervisor);
+        if campaign.has_violation() {
+            self.store_verdict(GateCheck::of_campaign(subject, campaign.result(self.supervisor)));
+        } else {
+            self.begun.insert(key(subject), campaign);
+        }
+    }
+
+    /// Runs the remaining seeds of a scenario that must hold, and stores its verdict. Does nothing if its first seeds
+    /// have already shown a violation.
+    fn run_more_seeds(&mut self, subject: Subject<'a>) {
+        let Some(mut campaign) = self.begun.remove(&key(subject)) else { return };
+        let mut seeds = self.options.depth.seeds(subject, self.actions[&key(subject)]);
+        campaign.grow_to(seeds, self.supervisor);
+        // If a fault or an event has not happened yet, more seeds may show it.
+        let most = if subject.scenario.external.is_some() { 2 * seeds } else { SEARCH };
+        while seeds < most && !campaign.result(self.supervisor).result.not_exercised.is_empty() {
+            seeds = (seeds + seeds.div_ceil(4)).min(most);
+            campaign.grow_to(seeds, self.supervisor);
+        }
+        let mut checked = GateCheck::of_campaign(subject, campaign.result(self.supervisor));
+        if !checked.is_wrong() {
+            let moved = moments::try_all(subject, seeds, self.moved, self.options, self.supervisor);
+            self.findings.further_runs += moved.runs;
+            checked = moved.wrong.into_iter().next().unwrap_or(checked);
+        }
+        self.store_verdict(checked);
+    }
+
+    /// Runs the generated scenarios that a gate of this depth has, and that have not run yet. Stores their verdict if
+    /// they are the last ones, or if one has a violation. The verdict is then about that scenario.
+    fn run_generated(&mut self, generated: &'a Generated, depth: Depth) {
+        let subject = generated.subject();
+        let options = CampaignOptions { generated: true, ..self.options.campaign(Seeds::Usual(0..0), subject.profile) };
+        let first = (depth == Depth::Quick).then(|| GrowingCampaign::new(subject, options));
+        let Some(mut campaign) = first.or_else(|| self.begun.remove(&key(subject))) else { return };
+        campaign.grow_to(generated.seeds(depth), self.supervisor);
+        if depth != self.options.depth && !campaign.has_violation() {
+            return drop(self.begun.insert(key(subject), campaign));
+        }
+        let mut judged = campaign.result(self.supervisor);
+        self.store_verdict(GateCheck::of_campaign(generated.subject_of(&mut judged), judged));
+    }
+
+    /// Runs all sequences up to the gate's length. Only the first violation becomes a verdict, which is about the
+    /// scenario of its sequence.
+    fn run_sequences(&mut self, selection: &'a Selection) {
+        self.supervisor.update(Update::Step("short sequences".to_owned()));
+        let (profile, gate) = (ProfileName::Hardened, self.options);
+        let options = gate.campaign(Seeds::Range(0..1), profile);
+        let prepare = |case: &mut Case<'_>| options.prepare(case);
+        let found = Search::up_to(gate.depth.sequence_lengths())
+            .profile(profile)
+            .prepare(&prepare)
+            .run(gate.jobs, &|| self.supervisor.may_begin());
+        self.findings.sequences = found.runs;
+        self.findings.further_excused.add(&found.excused);
+        if let Some(scenario) = found.violated.first().and_then(|(name, _)| sequences::named(name)) {
+            let subject = Subject { scenario: selection.violated_sequence.get_or_init(|| scenario), profile };
+            let judged = campaigns::run(&[subject], &options, self.supervisor).remove(0);
+            self.store_verdict(GateCheck::of_campaign(subject, judged));
+        }
+    }
+
+    /// Gives the commands of each recorded conversation to the engine, as the sanlock that answered and as `hardened`,
+    /// and keeps the answers that differ from the recorded ones.
+    fn check_conversations(&mut self) {
+        self.supervisor.update(Update::Step("recorded conversations".to_owned()));
+        let ask =
+            |conversation: Conversation| conversation.profiles().map(|profile| conversation.ask_engine(profile).err());
+        let all = [conversations(), conversations_of_sanlock_5()].concat();
+        let answers = map_in_parallel(all.into_iter(), self.options.jobs, &|| self.supervisor.may_begin(), ask);
+        // There is one optional difference for each conversation and engine.
+        self.findings.different.extend(answers.into_iter().flatten().flatten().map(|different| *different));
+    }
+
+    fn check_timelines(&mut self) {
+        self.supervisor.update(Update::Step("timelines".to_owned()));
+        self.broken_timelines.extend(broken_timelines_in(self.options.depth.timeline_seeds()));
+    }
+
+    /// Searches the first states of a world. A search that ends at its bound proves nothing, so it is only counted. One
+    /// thread visits the same states each time.
+    fn probe(&mut self, subject: Subject<'a>) -> Result<(), Misuse> {
+        let states = self.options.depth.states_of_probe(subject);
+        let has_lower_bound =
+            subject.scenario.check.as_ref().and_then(|plan| plan.states).is_some_and(|own| own <= states);
+        // The first states say nothing about a violation that the user expects.
+        if is_own(subject.scenario) && (has_lower_bound || subject.expects_violation()) {
+            return self.check_world(subject);
+        }
+        let answer = self.search(subject, Some(states), &search_options(1))?;
+        let is_bounded = answer.stopped == Some(Stop::States) || !is_own(subject.scenario);
+        match answer.judged.verdict {
+            CampaignVerdict::Undecided if is_bounded => self.findings.bounded_searches.push(subject),
+            _ => self.store_verdict(GateCheck::of_search(subject, answer)),
+        }
+        Ok(())
+    }
+
+    /// Searches a world to its end, and stores the verdict. stateright decides the worlds of Disk Paxos and of a
+    /// contender. In the deep gate our own search then repeats the small ones, and a different result makes the verdict
+    /// wrong.
+    fn check_world(&mut self, subject: Subject<'a>) -> Result<(), Misuse> {
+        let plan = subject.scenario.check.as_ref().expect("it is a world");
+        let known_states = plan.unique(subject.profile);
+        let usual_states = plan.unique(subject.scenario.usual_profile());
+        // A bug in the engine may make a small state space infinite.
+        let states_max = plan.states.or(known_states
+            .or(usual_states.filter(|_| subject.expects_violation()))
+            .map(|states| states * GROWTH_MAX));
+        let own = search_options(self.options.jobs);
+        let checker = if !is_for_stateright(subject.scenario) {
+            CheckerChoice::Own
+        } else if usual_states.is_some() && !plan.long {
+            CheckerChoice::Stateright
+        } else if plan.states.is_none() {
+            CheckerChoice::Fitting
+        } else {
+            CheckerChoice::Own
+        };
+        // In depth-first order, each of stateright's waiting states has its whole path.
+        let order = if checker == CheckerChoice::Stateright { Order::BreadthFirst } else { own.order };
+        let tested_states = self.options.depth.probed_states();
+        let repeated_states = if self.options.depth == Depth::Deep { Depth::Deep.states_max() } else { 0 };
+        let answer = self.search(
+            subject,
+            states_max,
+            &check::SearchOptions { checker, order, tested_states, repeated_states, ..own },
+        )?;
+        // A deliberate bug turns off the reductions that shrink a state space, so a search may reach its limit although
+        // nothing is wrong.
+        if self.options.mutant.is_none() || answer.judged.verdict != CampaignVerdict::Undecided {
+            self.store_verdict(GateCheck::of_search(subject, answer));
+        }
+        Ok(())
+    }
+
+    /// Searches a world up to a number of states; `None` means without a limit. The gate's deliberate bug applies only
+    /// if the state spaces contain the code that it breaks.
+    fn search(
+        &self,
+        subject: Subject<'a>,
+        states: Option<u64>,
+        options: &check::SearchOptions,
+    ) -> Result<Answer, Misuse> {
+        self.supervisor.update(Update::Step(subject.to_string()));
+        let Subject { scenario, profile } = subject;
+        let mut plan = scenario.check.clone().expect("it is a world");
+        plan.states = states;
+        let mutant = self.options.mutant_of(profile).filter(|mutant| mutant.is_in_small_worlds());
+        check::search(&check::Subject { scenario, plan: &plan, profile, mutant, only: None }, options, self.supervisor)
+    }
+}
+
+/// Returns the options for a search of the gate: depth-first, without a time limit.
+fn search_options(threads: usize) -> check::SearchOptions {
+    check::SearchOptions::new(threads, WORLDS_MEMORY)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::harness::supervisor::Unattended;
+
+    fn world(name: &str) -> Scenario {
+        scenarios::worlds().into_iter().find(|world| world.name == name).expect("it is in the catalogue")
+    }
+
+    #[test]
+    fn the_first_states_of_a_world_give_a_verdict_only_with_a_violation() {
+        let large = ["check-ballots-3", "check-broken-early-takeover"].map(world);
+        let moved = MovedScenarios::default();
+        let mut gate = Gate::new(&moved, GateOptions::new(Depth::Deep, 1), &Invocation::default(), &Unattended);
+        large.iter().for_each(|scenario| gate.probe(Subject { scenario, profile: ProfileName::Hardened }).unwrap());
+        let is_judged =
+            large.each_ref().map(|world| gate.findings.checked.iter().any(|it| it.scenario.name == world.name));
+        assert_eq!(is_judged, [false, true]);
+    }
+}

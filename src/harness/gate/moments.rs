@@ -1,0 +1,83 @@
+//! Tries the faults of a user's file at all [moments](scenarios::moments) between two renewals. With a round time in the
+//! file, each seed would meet them at about the same one.
+
+use super::checked::GateCheck;
+use super::guided::Searched;
+use super::minimum::GateOptions;
+use super::plan::is_of_user;
+use crate::harness::campaigns::{self, Seeds, Subject};
+use crate::harness::supervisor::{Supervisor, Update};
+use reports::results::Extent;
+use scenarios::{Case, Scenario, Settings, Study, Tested, map_in_parallel, moments, with_outage_delay};
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// The engine tries at least so many moments, even if its runs are long.
+const MOMENTS_MIN: u64 = 20;
+
+/// Owns the moved scenarios that verdicts are about. It is a linked list, so that it can grow while they borrow it.
+#[derive(Default)]
+pub(crate) struct MovedScenarios(OnceLock<Box<(Scenario, MovedScenarios)>>);
+
+impl MovedScenarios {
+    fn keep(&self, scenario: Scenario) -> &Scenario {
+        let mut last = self;
+        while let Some(entry) = last.0.get() {
+            last = &entry.1;
+        }
+        &last.0.get_or_init(|| Box::new((scenario, MovedScenarios::default()))).0
+    }
+}
+
+/// Runs the first `seeds` again, each with its faults at another moment, up to the first unexpected
+/// violation. Returns a verdict about one run if they do not pass. Does nothing unless the file is a user's, has limits,
+/// and fixes a moment.
+pub(crate) fn try_all<'a>(
+    subject: Subject<'a>,
+    seeds: u64,
+    kept: &'a MovedScenarios,
+    gate: GateOptions,
+    supervisor: &dyn Supervisor,
+) -> Searched<'a> {
+    let Subject { scenario, profile } = subject;
+    if !moments::must_try_all(scenario) || !is_of_user(scenario) {
+        return Searched::default();
+    }
+    supervisor.update(Update::Step(format!("{subject}: other moments")));
+    let runs = if scenario.external.is_some() { seeds } else { seeds.max(MOMENTS_MIN) };
+    let delay_of = |seed| moments::delay_of_seed(scenario, seed);
+    let options_of = |seed: u64| gate.campaign(Seeds::One(seed), profile);
+    let is_found = AtomicBool::new(false);
+    let may_begin = || supervisor.may_begin() && !is_found.load(Ordering::Relaxed);
+    let reports = map_in_parallel(0..runs, gate.jobs, &may_begin, |seed| {
+        let (moved, options) = (moments::delayed(scenario, delay_of(seed)), options_of(seed));
+        let prepare = |case: &mut Case<'_>| options.prepare(case);
+        let campaign = Subject { scenario: &moved, profile }.campaign(seed..seed + 1, &options, &prepare);
+        let (report, summary) =
+            Study::of(&campaign).past_expected(true).go_on(&|_, _| supervisor.may_go_on()).first_seed(&mut ());
+        supervisor.update(Update::FurtherRun);
+        is_found.fetch_or(report.ends_campaign(), Ordering::Relaxed);
+        let mut tested = Tested::default();
+        tested.add(scenario, &report);
+        (report.ends_campaign() || summary.nondeterministic.is_some(), tested)
+    });
+    let mut tested = Tested::default();
+    reports.iter().for_each(|(_, of_run)| tested.merge(of_run));
+    let failed = reports.iter().position(|(has_failed, _)| *has_failed).map(|index| index as u64);
+    let Some(seed) = failed.or(tested.doubts(scenario).first().map(|(_, seed)| *seed)) else {
+        return Searched { runs: reports.len() as u64, ..Searched::default() };
+    };
+    // A trace and a page contain the text of their scenario, so the text must have the new times.
+    let settings = with_outage_delay(&Settings::default(), delay_of(seed));
+    let subject =
+        Subject { scenario: kept.keep(scenario.to_judge_with(&settings).expect("later times are valid")), profile };
+    let mut judged =
+        campaigns::run(&[subject], &gate.campaign(Seeds::Range(seed..seed + 1), profile), supervisor).remove(0);
+    // The seed was chosen for its failure, so it is no sample.
+    if let Some(facts) = &mut judged.facts {
+        facts.campaign.extent = Extent::OneSeed;
+        judged.result = facts.judge();
+    }
+    let checked = GateCheck { outage_delay: Some(delay_of(seed)), ..GateCheck::of_campaign(subject, judged) };
+    Searched { runs: seed, wrong: vec![checked], ..Searched::default() }
+}

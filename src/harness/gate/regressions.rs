@@ -1,0 +1,174 @@
+//! The traces of a gate. Each is a regression test: the gate is red while its violation happens.
+
+use super::checked::GateCheck;
+use crate::harness::campaigns::{Judged, Subject};
+use crate::harness::supervisor::Supervisor;
+use crate::misuse::Misuse;
+use crate::run_files::refresh_story;
+use crate::selection::{files_in, is_scenario_file};
+use crate::{folders, reads, traces};
+use lease_core::printable::{quoted, shown};
+use real::Sanlock;
+use reports::results::{CampaignEvidence, CheckResult, Counts, Extent, ViolatedProperty};
+use reports::verdict::{self, CampaignFacts};
+use scenarios::{Claim, EngineUnderTest, Expected, Replay, Scenario, Trace, Verdict, replay, retest};
+use std::path::{Path, PathBuf};
+
+/// The arguments of a gate, sorted by what they name.
+#[derive(Default)]
+pub(crate) struct Inputs {
+    pub(crate) scenarios: Vec<String>,
+    pub(crate) traces: Vec<PathBuf>,
+    warnings: Vec<String>,
+    /// What the given folders have apart from the files that are tested.
+    pub(crate) unused_files: Vec<PathBuf>,
+}
+
+impl Inputs {
+    /// Sorts the `words` of the command line, and adds the files and folders of `more_traces`.
+    pub(crate) fn sort(words: &[String], more_traces: &[PathBuf]) -> Result<Inputs, Misuse> {
+        let (mut inputs, mut beside_scenarios) = (Inputs::default(), Vec::new());
+        for word in words {
+            let path = Path::new(word);
+            if Scenario::named(word).is_some() {
+                inputs.scenarios.push(word.clone());
+            } else if traces::is_trace(path) || path.is_dir() && files_in(path, is_scenario_file)?.is_empty() {
+                inputs.add_traces(path)?;
+            } else {
+                inputs.scenarios.push(word.clone());
+                if path.is_dir() {
+                    // `simulate --trace` leaves traces of open bugs there.
+                    beside_scenarios.push((word, files_in(path, traces::has_name_of_trace)?));
+                }
+            }
+        }
+        if let ([first, ..], [], []) = (words, &inputs.scenarios[..], &inputs.traces[..]) {
+            return Err(Misuse::new(format_args!(
+                "{first}: expected scenario files (*.toml) or traces (*.trace), found none"
+            )));
+        }
+        more_traces.iter().try_for_each(|path| inputs.add_traces(path))?;
+        for (folder, files) in beside_scenarios {
+            if files.iter().any(|file| !inputs.traces.contains(file)) {
+                let folder = quoted(folder);
+                inputs.warnings.push(format!("traces beside scenarios are tested only with --add-traces {folder}"));
+            }
+        }
+        let named = words.iter().filter(|word| Scenario::named(word).is_none()).map(PathBuf::from);
+        let mut used = inputs.traces.clone();
+        for path in inputs.scenarios.iter().map(PathBuf::from) {
+            used.extend(if path.is_dir() { files_in(&path, is_scenario_file)? } else { vec![path] });
+        }
+        inputs.unused_files = folders::unused(named.chain(more_traces.iter().cloned()), &used);
+        Ok(inputs)
+    }
+
+    /// Returns a line about each thing that the user may take for tested, although it is not.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        self.warnings.iter().cloned().chain(folders::warning(&self.unused_files)).collect()
+    }
+
+    /// Counts the scenario files of the given folders as unused, unless they are among the `simulated` ones.
+    pub(crate) fn note_worlds(&mut self, simulated: &[Scenario]) -> Result<(), Misuse> {
+        for folder in self.scenarios.iter().map(Path::new).filter(|path| path.is_dir()) {
+            let mut files = files_in(folder, is_scenario_file)?;
+            files.retain(|file| simulated.iter().all(|scenario| !Path::new(&scenario.file).ends_with(file)));
+            self.unused_files.splice(..0, files);
+        }
+        Ok(())
+    }
+
+    fn add_traces(&mut self, path: &Path) -> Result<(), Misuse> {
+        if !path.is_dir() {
+            self.traces.push(path.to_owned());
+            return Ok(());
+        }
+        let files = files_in(path, traces::has_name_of_trace)?;
+        if files.is_empty() {
+            self.warnings.push(format!("the folder {} has nothing to test", shown(&*path.to_string_lossy())));
+        }
+        files.iter().for_each(|file| reads::note(file));
+        self.traces.extend(files);
+        Ok(())
+    }
+}
+
+/// A trace, with the engine that must not have its violation.
+pub(crate) struct Regression {
+    file: String,
+    trace: Trace,
+    engine: EngineUnderTest,
+}
+
+impl Regression {
+    pub(crate) fn read(path: &Path, real: Option<&Sanlock>) -> Result<Regression, Misuse> {
+        let trace = traces::read_as_recorded(path, real)?;
+        let engine = traces::engine_under_test(path, &trace, real, None)?;
+        Ok(Regression { file: path.to_string_lossy().into_owned(), trace, engine })
+    }
+
+    pub(crate) fn interrupted(&self) -> CheckResult {
+        verdict::interrupted(&self.file, self.trace.profile, &Expected::Holds)
+    }
+
+    /// Judges the trace as `replay --expect holds` does. The verdict has the name of the file. `None`: the user has
+    /// interrupted the search for the violation.
+    pub(crate) fn check(&self, supervisor: &dyn Supervisor) -> Option<GateCheck<'_>> {
+        if !supervisor.may_begin() {
+            return None;
+        }
+        let mut run = retest(&self.trace, &self.engine, &|| supervisor.may_begin());
+        let violation = violation_of(&run);
+        if violation.is_none() && !supervisor.may_begin() {
+            return None;
+        }
+        let is_impossible = violation.is_none() && self.trace.way_of_replay() == Replay::Impossible;
+        let evidence = CampaignEvidence {
+            scenario: &self.file,
+            profile: run.profile.id(),
+            expected: &Expected::Holds,
+            breaches: violation.into_iter().collect(),
+            stale: Vec::new(),
+            extent: if is_impossible { Extent::Cut(traces::NOT_JUDGED) } else { Extent::OneSeed },
+            stopped: None,
+            first_seed: run.seed,
+            digest: run.digest,
+            unrepeatable: None,
+            limits: run.limits,
+            seconds: 0.0,
+            counts: Counts { seeds: 1, actions: run.actions, ..Counts::default() },
+        };
+        // The file's expectations do not apply to a trace.
+        let mut facts = CampaignFacts::without_file(evidence);
+        facts.sanlock = run.scenario.external.as_ref().map(|real| real.0.name().to_owned());
+        let mut judged = CheckResult {
+            advice: None,
+            seed: Some(run.seed),
+            share: None,
+            trace: Some(self.file.clone()),
+            ..facts.judge()
+        };
+        if judged.property.is_some() {
+            refresh_story(&mut run);
+        } else if is_impossible {
+            traces::NOT_JUDGED.clone_into(&mut judged.why);
+        } else if let Claim::Violated(property) = self.trace.verdict {
+            judged.why = format!("the violation of this trace does not happen: {property} holds");
+        }
+        let subject = Subject { scenario: &self.trace.scenario, profile: run.profile };
+        Some(GateCheck { retested: Some(run), ..GateCheck::of_campaign(subject, Judged::of(judged)) })
+    }
+}
+
+fn violation_of(run: &Trace) -> Option<ViolatedProperty> {
+    let stated = match run.verdict {
+        Claim::Holds => return None,
+        Claim::Violated(property) => property.id(),
+        Claim::Asserted => Verdict::ASSERTION,
+    };
+    // Only a replay has the words, and says whose assertion has failed.
+    let verdict = replay(run, &run.case(), &mut ()).verdict;
+    let what = if verdict.holds() { run.verdict.to_string() } else { verdict.to_string() };
+    let property = verdict.property().unwrap_or(stated).to_owned();
+    Some(ViolatedProperty { property, seed: run.seed, seeds: 1, after: None, what })
+}

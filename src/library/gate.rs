@@ -1,0 +1,95 @@
+//! The gate, for a test.
+
+use super::source::Given;
+use super::{Error, Report, Source};
+use crate::arguments::cores;
+use crate::harness::canary;
+use crate::harness::gate::minimum::{self, GateOptions};
+use crate::harness::gate::plan::{Depth, Selection};
+use crate::harness::gate::regressions::{Inputs, Regression};
+use crate::harness::supervisor::Unattended;
+use crate::invocation::Invocation;
+use crate::misuse::Misuse;
+use crate::selection::{self, Kind};
+use crate::settings::SettingOptions;
+
+/// Tests all that some scenarios say, as `leaselab gate` does. It simulates many seeds under each profile that a scenario
+/// is about, searches a scenario with `[check]`, and repeats a trace. The result is the same on every computer.
+#[derive(Clone, Debug)]
+#[must_use = "a gate tests nothing until you call `run`"]
+pub struct Gate {
+    sources: Vec<Source>,
+    settings: Vec<String>,
+    depth: Depth,
+    jobs: usize,
+}
+
+impl Gate {
+    /// Prepares the deep gate for these files, folders, texts or names.
+    pub fn new(sources: impl IntoIterator<Item = impl Into<Source>>) -> Gate {
+        let sources = sources.into_iter().map(Into::into).collect();
+        Gate { sources, settings: Vec::new(), depth: Depth::Deep, jobs: cores() }
+    }
+
+    /// Makes fewer runs, as `--quick` does.
+    pub fn quick(self) -> Gate {
+        Gate { depth: Depth::Quick, ..self }
+    }
+
+    /// Adds settings such as `io_timeout=15,no_path_retry=24`, as `--set` does.
+    pub fn set(mut self, settings: impl Into<String>) -> Gate {
+        self.settings.push(settings.into());
+        self
+    }
+
+    /// Uses so many threads, and at least one. The default is one for each core.
+    pub fn jobs(self, jobs: usize) -> Gate {
+        Gate { jobs: jobs.max(1), ..self }
+    }
+
+    /// Runs the gate to its end.
+    ///
+    /// # Errors
+    ///
+    /// If there is nothing to test, or a source or a setting is invalid. A red gate is no error.
+    pub fn run(&self) -> Result<Report, Error> {
+        self.report().map_err(Error)
+    }
+
+    fn report(&self) -> Result<Report, Misuse> {
+        if self.sources.is_empty() {
+            return Err(Misuse::new("expected a scenario to test, found none"));
+        }
+        let (given, settings) = (Given::of(&self.sources)?, SettingOptions::parse(&self.settings)?);
+        let inputs = Inputs::sort(&given.words, &[])?;
+        let traces = inputs.traces.iter().map(|file| Regression::read(file, None)).collect::<Result<Vec<_>, _>>()?;
+        let mut scenarios = given.in_memory.clone();
+        if !inputs.scenarios.is_empty() {
+            scenarios.extend(selection::read(&inputs.scenarios, Kind::Any)?);
+        }
+        let mut warnings = selection::remarks(&scenarios).chain(inputs.warnings()).collect::<Vec<_>>();
+        let invocation = Invocation { settings: settings.value(), ..Invocation::default() };
+        let named = Selection::named(settings.apply(scenarios)?, self.depth);
+        let (selection, canary) =
+            (Selection { has_settings: invocation.settings.is_some(), ..named }, canary::scenario());
+
+        let mut findings =
+            minimum::run(&selection, &canary, GateOptions::new(self.depth, self.jobs), &invocation, &Unattended)?;
+        findings.take_self_tests(&canary);
+        findings.test_traces(&traces, false, &Unattended);
+        warnings.extend(findings.unused_settings(&invocation).map(str::to_owned));
+        Ok(Report::new(&findings, warnings, &given))
+    }
+}
+
+/// Runs the deep gate on the whole catalogue, up to the first wrong verdict. Returns what is wrong, with the commands
+/// that reproduce it. Empty if the gate is green.
+pub fn wrong_verdicts() -> Vec<String> {
+    let (selection, canary) = (Selection::catalogue(Depth::Deep), canary::scenario());
+    let options = GateOptions { fail_fast: true, ..GateOptions::new(Depth::Deep, cores()) };
+    let findings = minimum::run(&selection, &canary, options, &Invocation::default(), &Unattended);
+    let findings = findings.unwrap_or_else(|error| panic!("the catalogue can be read: {error}"));
+    let wrong = findings.checked.iter().filter(|checked| checked.is_wrong());
+    let wrong = wrong.map(|checked| format!("{}\n  again: {}", checked.line(), checked.again()));
+    wrong.chain(findings.different.iter().map(ToString::to_string)).collect()
+}

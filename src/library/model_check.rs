@@ -1,0 +1,86 @@
+//! The model checker, for a test.
+
+use super::source::Given;
+use super::{Error, Report, Source};
+use crate::arguments::cores;
+use crate::harness::campaigns::Subject;
+use crate::harness::check::{self, SearchOptions};
+use crate::harness::gate::checked::GateCheck;
+use crate::harness::gate::minimum::Findings;
+use crate::harness::supervisor::Unattended;
+use crate::misuse::Misuse;
+use crate::selection::{self, Kind};
+use scenarios::ProfileName;
+use scenarios::Ruling;
+
+/// Tests run side by side, so this is less than the command takes.
+const USUAL_BYTES: u64 = 2 << 30;
+
+/// Tries every order of events in a scenario with `[check]`, as `leaselab check` does. stateright searches the worlds of
+/// Disk Paxos and of a contender, and leaselab's own checker the others and those that are too large.
+#[derive(Clone, Debug)]
+#[must_use = "a model check tests nothing until you call `run`"]
+pub struct ModelCheck {
+    source: Source,
+    profile: Option<ProfileName>,
+    jobs: usize,
+    max_bytes: u64,
+}
+
+impl ModelCheck {
+    /// Prepares the search of this file, folder, text or name.
+    pub fn new(source: impl Into<Source>) -> ModelCheck {
+        ModelCheck { source: source.into(), profile: None, jobs: cores(), max_bytes: USUAL_BYTES }
+    }
+
+    /// Chooses the sanlock. The default is the profile that the file names, or else `hardened`.
+    pub fn profile(self, profile: ProfileName) -> ModelCheck {
+        ModelCheck { profile: Some(profile), ..self }
+    }
+
+    /// Uses so many threads, and at least one. The default is one for each core.
+    pub fn jobs(self, jobs: usize) -> ModelCheck {
+        ModelCheck { jobs: jobs.max(1), ..self }
+    }
+
+    /// Leaves a search undecided if it needs more memory. The default is 2 GiB. Below 1 GiB, only leaselab's own checker
+    /// searches.
+    pub fn max_bytes(self, max_bytes: u64) -> ModelCheck {
+        ModelCheck { max_bytes, ..self }
+    }
+
+    /// Runs the search to its end.
+    ///
+    /// # Errors
+    ///
+    /// If the source is invalid, has no `[check]`, or cannot run under the profile. A violation is no error.
+    pub fn run(&self) -> Result<Report, Error> {
+        self.report().map_err(Error)
+    }
+
+    fn report(&self) -> Result<Report, Misuse> {
+        let given = Given::of(std::slice::from_ref(&self.source))?;
+        let worlds = match given.in_memory.first() {
+            Some(scenario) => vec![Kind::Worlds.require(scenario.clone())?],
+            None => selection::read(&given.words, Kind::Worlds)?,
+        };
+        let (options, mut findings) = (SearchOptions::of_check(self.jobs, self.max_bytes), Findings::default());
+        let mut warnings: Vec<_> =
+            selection::remarks(&worlds).chain(selection::left_out(&given.words, &worlds)).collect();
+        for scenario in &worlds {
+            let plan = scenario.check.as_ref().expect("only worlds are selected");
+            let profile = self.profile.unwrap_or_else(|| scenario.usual_profile());
+            let subject = check::Subject { scenario, plan, profile, mutant: None, only: None };
+            let answer = check::search(&subject, &options, &Unattended)?;
+            if self.profile.or(scenario.profile).is_none()
+                && profile == ProfileName::Hardened
+                && answer.ruling == Ruling::Holds
+            {
+                let releases = check::releases::not_proved(&subject, &options, &Unattended, true)?;
+                warnings.extend(releases.iter().map(|release| format!("Only hardened is proved. {release}")));
+            }
+            findings.checked.push(GateCheck::of_search(Subject { scenario, profile }, answer));
+        }
+        Ok(Report::new(&findings, warnings, &given))
+    }
+}

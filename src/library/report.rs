@@ -1,0 +1,83 @@
+//! The result of a gate or a model check, for a test.
+
+use super::source::Given;
+use crate::harness::gate::minimum::Findings;
+use reports::outcome;
+use reports::results::CheckResult;
+use scenarios::Trace;
+use std::fmt;
+
+/// The verdicts of a [`Gate`](crate::Gate) or a [`ModelCheck`](crate::ModelCheck). As text, it says what went wrong, with
+/// the seed and the command that repeats it.
+#[derive(Clone, Debug)]
+#[must_use = "a report fails no test by itself: call `assert_green`"]
+pub struct Report {
+    results: Vec<CheckResult>,
+    warnings: Vec<String>,
+    /// The description of each thing that keeps the report from being green, the worst first.
+    failures: Vec<String>,
+    trace: Option<Trace>,
+}
+
+impl Report {
+    pub(super) fn new(findings: &Findings<'_>, mut warnings: Vec<String>, given: &Given) -> Report {
+        let mut wrong = findings.checked.iter().filter(|check| check.is_wrong()).collect::<Vec<_>>();
+        wrong.sort_by_key(|check| (check.is_stale(), outcome::worst_first(&check.judged)));
+        let mut failures = Vec::new();
+        if let [worst, others @ ..] = &wrong[..] {
+            failures.push(worst.failure() + &given.file_to_save(worst.scenario));
+            failures.extend(
+                others.iter().map(|check| format!("{}Again: {}\n", outcome::line(&check.judged), check.again())),
+            );
+        }
+        failures.extend(findings.different.iter().map(|different| format!("{different}\n")));
+
+        let results = findings.checked.iter().map(|check| check.judged.clone()).collect::<Vec<_>>();
+        warnings.extend(findings.warnings().lines().map(str::to_owned));
+        warnings.extend(outcome::never_happened_in_each(&results));
+        for subject in &findings.bounded_searches {
+            warnings.push(format!("{subject}: The quick gate has searched only the first states of this world."));
+        }
+        Report { results, warnings, failures, trace: wrong.first().and_then(|worst| worst.trace()) }
+    }
+
+    /// Whether each verdict is the one that its scenario expects. "Undecided" and "not exercised" are not green.
+    pub fn is_green(&self) -> bool {
+        self.failures.is_empty()
+    }
+
+    /// Fails the test unless the report [is green](Report::is_green).
+    ///
+    /// # Panics
+    ///
+    /// With the text of the report.
+    #[track_caller]
+    pub fn assert_green(&self) {
+        assert!(self.is_green(), "{self}");
+    }
+
+    /// Returns the verdict of each scenario under each of its profiles. The crate `reports` writes them as JSON or JUnit.
+    pub fn results(&self) -> &[CheckResult] {
+        &self.results
+    }
+
+    /// Returns what was not used or not tested, although that changes no verdict.
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings
+    }
+
+    /// Returns the run of the worst failure. Its text is a file for `leaselab replay`. `None`: no run shows a failure.
+    pub fn trace(&self) -> Option<&Trace> {
+        self.trace.as_ref()
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_green() {
+            writeln!(f, "{}.", outcome::headline_of_all(&self.results, None))?;
+        }
+        f.write_str(&self.failures.join("\n"))?;
+        self.warnings.iter().try_for_each(|warning| writeln!(f, "Note: {warning}"))
+    }
+}
