@@ -72,7 +72,7 @@ pub fn headline_about(judged: &CheckResult, only: Option<Property>) -> String {
             broken_rule(judged).map_or(headline_of_assertion(judged), |broken| broken.can).to_owned()
         }
         CampaignVerdict::NotExercised => match &judged.not_exercised[..] {
-            [] if judged.searched.is_some() => "Not tested: the search ignores a part of the file".to_owned(),
+            _ if judged.searched.is_some() => "Not tested: the search ignores a part of the file".to_owned(),
             [] => "Not tested: the runs do not show that the limits on harm hold".to_owned(),
             [one] => format!("Not tested: {one} never happened"),
             several => format!("Not tested: {} faults or events never happened", several.len()),

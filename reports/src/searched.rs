@@ -144,7 +144,6 @@ impl Search<'_> {
                 format!("expected {expected}, found another: {what}")
             }
             (Some((_, what)), ..) => what.clone(),
-            (None, _, Ruling::NotExercised) => format!("a fault of the file happens in none of its {states} states"),
             (None, _, Ruling::Vacuous) => {
                 format!("complete, but nobody owns anything in any of its {states} states: it says nothing")
             }

@@ -114,9 +114,14 @@ fn series_up_to(scenario: &Scenario, faults: &[&ScriptedEvent], event: &Scripted
     let (mut series, mut calm_from) = (0, 0);
     for fault in faults.iter().filter(|fault| fault.anchor == event.anchor && fault.at.low <= event.at.low) {
         series += u64::from(fault.at.low >= calm_from);
-        let repaired = repairs_of(scenario, fault).map(|repair| repair.at.high);
-        // Only the repair of a cut is sure to be its own.
-        let repaired = if matches!(fault.command, Command::Cut(_, None)) { repaired.min() } else { repaired.max() };
+        let repaired_on = |host: u8| {
+            let repairs = repairs_of(scenario, fault).filter(|repair| repair.host.is_none_or(|own| own == host));
+            let times = repairs.map(|repair| repair.at.high);
+            // Only the repair of a cut is sure to be its own.
+            if matches!(fault.command, Command::Cut(_, None)) { times.min() } else { times.max() }
+        };
+        let hosts = (0..=u8::MAX).take(scenario.hosts.len()).filter(|host| fault.host.is_none_or(|own| own == *host));
+        let repaired = hosts.filter_map(repaired_on).max();
         let end = repaired.unwrap_or(fault.at.high + fault.lasts.map_or(0, |lasts| lasts.high));
         calm_from = calm_from.max(end.saturating_add(pause_micros));
     }

@@ -466,10 +466,7 @@ fn search_space<S: Whole>(
     });
     let second = second.filter(|second| second.stopped != Some(Stop::Interrupted));
     let contradiction = second.as_ref().and_then(|second| difference(second, outcome.unique));
-    let mut gaps = Gaps::of(scenario, None);
-    if has_seen_all && is_own(scenario) {
-        gaps.never_happened.clone_from(&missing_faults);
-    }
+    let gaps = Gaps::of(scenario, None);
     let (mut judged, ruling) = search.judge_with(&gaps, complete_up_to_steps, contradiction.as_deref());
     // A search ends at its first violation, so it does not show then which faults can happen.
     if judged.property.is_none() {
