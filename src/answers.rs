@@ -16,6 +16,7 @@ use crate::screen::Screen;
 use crate::selection::word;
 use model::excuse::Excused;
 use model::history::Property;
+use page::remedies::Remedies;
 use reports::excuses::{self, ExcusedIn};
 use reports::harm::HarmIn;
 use reports::results::{CampaignVerdict, CheckResult, Expectation, WitnessAdvice};
@@ -51,18 +52,24 @@ pub(crate) struct Answers<'a> {
     pub(crate) detail: Detail,
     /// Whether there is only one scenario. Its answer then says more, and need not name it.
     pub(crate) is_alone: bool,
+    /// Whether the search for the cause of a run gets more runs than usual.
+    pub(crate) looks_longer: bool,
 }
 
 impl Answers<'_> {
     /// Prints the answer about a campaign. If it shows a run, writes the files about that run, notes their paths in the
-    /// result, and leaves the run in `finished`.
-    pub(crate) fn print(&self, finished: &mut Finished<'_>, screen: &mut Screen) -> Result<(), Misuse> {
+    /// result, and leaves the run in `finished`. `decides`: whether the exit status follows this campaign.
+    pub(crate) fn print(&self, finished: &mut Finished<'_>, decides: bool, screen: &mut Screen) -> Result<(), Misuse> {
         let case = self.case_to_show(finished);
         finished.run = finished.run.take().or_else(|| DescribedRun::run(case.as_ref()?));
         let Finished { subject, judged, run, .. } = &*finished;
-        let engine = self.engine_lines(*subject, judged);
+        let mut engine = self.engine_lines(*subject, judged);
+        if !decides && judged.standing == Expectation::Unexpected {
+            engine += "The file names no profile, so this failure does not count for the exit status.\n";
+        }
+        let mut searched = None;
         if let Some(described) = run {
-            self.print_run(described, judged, &engine, screen)?;
+            searched = self.print_run(described, judged, &engine, screen)?;
         } else {
             let (headline, harm) = finished.harm.opening(judged, self.options.property);
             screen.prose(&format!("{headline}.\n{engine}{harm}"))?;
@@ -75,21 +82,27 @@ impl Answers<'_> {
         drop(case);
         screen.prose(&format!("Again: {again}\n"))?;
         match &finished.run {
-            Some(described) if finished.judged.counts.seeds > 0 => {
-                write_run_files(&mut finished.judged, &described.run, &again, self.invocation, self.run_files, screen)
-            }
+            Some(described) if finished.judged.counts.seeds > 0 => write_run_files(
+                &mut finished.judged,
+                (&described.run, searched.as_ref()),
+                &again,
+                self.invocation,
+                self.run_files,
+                screen,
+            ),
             _ => Ok(()),
         }
     }
 
-    /// Prints what happened in a run, why, what helps, and whether the real sanlock does the same.
+    /// Prints what happened in a run, why, what helps, and whether the real sanlock does the same. Returns the result of the
+    /// search for its cause, if there was one.
     fn print_run(
         &self,
-        DescribedRun { run, account, crash }: &DescribedRun,
+        DescribedRun { run, account, crash, .. }: &DescribedRun,
         judged: &CheckResult,
         engine: &str,
         screen: &mut Screen,
-    ) -> Result<(), Misuse> {
+    ) -> Result<Option<Remedies>, Misuse> {
         // The account of this run would read as an all-clear, so first say that the check is not as expected.
         if let Some(doubt) = outcome::doubt(judged).filter(|_| !account.is_incident) {
             screen.prose(&format!("{doubt}.\n"))?;
@@ -99,10 +112,13 @@ impl Answers<'_> {
             screen.say("Up to the interrupt:\n")?;
         }
         described::print(account, engine, &run.head().story, self.detail, screen)?;
-        if self.is_caused_by_settings(run.head()) {
+        let mut searched = None;
+        if !self.looks_longer && self.is_caused_by_settings(run.head()) {
             self.print_advice_against_settings(&run.head().scenario, screen)?;
-        } else {
-            described::print_advice(run, account, self.detail, screen)?;
+        } else if !screen.is_quiet || self.looks_longer {
+            searched = described::search_cause(run, account, self.looks_longer, self.run_files.has_pages());
+            let longer = (!self.looks_longer).then(|| again(&run.head().case(), self.invocation) + " --root-causes");
+            described::print_advice(run, account, (searched.as_ref(), longer.as_deref()), self.detail, screen)?;
         }
         screen.lines(crash)?;
         if let Some((paragraph, command)) = confirmed::of_run(run.head()) {
@@ -112,7 +128,7 @@ impl Answers<'_> {
             }
             screen.prose(&format!("To try it with a real sanlock on this computer: {command}\n\n"))?;
         }
-        Ok(())
+        Ok(searched)
     }
 
     /// Whether a run breaks its scenario's limits on harm only because of `--set`: with the settings of the file, its

@@ -3,7 +3,7 @@
 
 mod advice;
 
-pub(crate) use advice::print_advice;
+pub(crate) use advice::{print_advice, search_cause};
 
 use crate::arguments::Detail;
 use crate::interrupt::may_go_on;
@@ -17,7 +17,7 @@ use reports::account::{Account, Observer};
 use reports::outcome;
 use reports::results::CheckResult;
 use reports::story::Story;
-use scenarios::{Case, Outcome, ProfileName, Rerun, RunRequest, Scenario, Trace};
+use scenarios::{Case, Fired, Outcome, ProfileName, Rerun, RunRequest, Scenario, Trace};
 
 /// Receives the events of a run for both descriptions.
 pub(crate) struct Listener<'a> {
@@ -52,6 +52,7 @@ pub(crate) struct DescribedRun {
     pub(crate) account: Account,
     /// What a real program has left whose failure has ended the run, as lines.
     pub(crate) crash: String,
+    pub(crate) fired: Fired,
 }
 
 impl DescribedRun {
@@ -63,7 +64,7 @@ impl DescribedRun {
         let account = Account::of_outcome(case, listener.observer, outcome, &may_go_on);
         listener.story.include_steps(&account);
         head.story = listener.story.lines(&outcome.verdict);
-        DescribedRun { run: Rerun::new(head), account, crash }
+        DescribedRun { run: Rerun::new(head), account, crash, fired: outcome.fired }
     }
 
     /// Runs a case and describes it. Returns `None` if the user interrupts the run.

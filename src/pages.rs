@@ -32,12 +32,14 @@ pub(crate) struct About<'a> {
     pub(crate) doubt: Option<String>,
     /// Whether to look for remedies, which takes seconds.
     pub(crate) tries_remedies: bool,
+    /// The result of a search for the cause that was made already.
+    pub(crate) searched: Option<&'a Remedies>,
 }
 
 impl<'a> About<'a> {
     /// Describes an ordinary page: with remedies, and without evidence or doubt.
     pub(crate) fn new(again: &'a str) -> About<'a> {
-        About { again, evidence: &[], doubt: None, tries_remedies: true }
+        About { again, evidence: &[], doubt: None, tries_remedies: true, searched: None }
     }
 }
 
@@ -71,7 +73,10 @@ pub(crate) fn page_with(run: &dyn Run, explorer: Explorer<'_>, about: &About<'_>
     let explorer = Explorer { engine: explorer.engine.filter(|_| is_engine), ..explorer };
     let mut remedies = Remedies::default();
     if about.tries_remedies && is_engine {
-        remedies = Remedies::of(run, account, &may_go_on);
+        remedies = match about.searched {
+            Some(searched) => searched.clone().for_page(run.head(), account, &may_go_on),
+            None => Remedies::of(run, account, &may_go_on),
+        };
         remedies.helpful.extend(crate::advice::remedies(&run.head().scenario, run.head().profile));
     } else {
         remedies.helpful = Remedies::of_steps(run.head(), account);

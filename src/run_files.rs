@@ -165,7 +165,7 @@ pub(crate) fn refresh_story(trace: &mut Trace) {
 /// file cannot be written, reports the error and does not change the verdict.
 pub(crate) fn write_run_files(
     judged: &mut CheckResult,
-    run: &dyn Run,
+    (run, searched): (&dyn Run, Option<&page::remedies::Remedies>),
     again: &str,
     invocation: &Invocation,
     run_files: &RunFiles,
@@ -189,11 +189,13 @@ pub(crate) fn write_run_files(
     }
     // The page is only built if it is wanted. After an interrupt it would show only a part of the run, so that is an
     // error.
-    let build_page =
-        || match page_of(&Interruptible(run), &About { doubt: reports::outcome::doubt(judged), ..About::new(again) }) {
-            _ if interrupt::must_end() => Err(io::Error::other("interrupted")),
-            page => page.map_err(|error| io::Error::other(error.to_string())),
-        };
+    let build_page = || match page_of(
+        &Interruptible(run),
+        &About { doubt: reports::outcome::doubt(judged), searched, ..About::new(again) },
+    ) {
+        _ if interrupt::must_end() => Err(io::Error::other("interrupted")),
+        page => page.map_err(|error| io::Error::other(error.to_string())),
+    };
     match run_files.pages.write(&format!("{name}.html"), |file| file.write_all(build_page()?.as_bytes())) {
         Ok(Some(file)) => {
             screen.say(&format!("Page: {}\n", shown(&file)))?;

@@ -15,6 +15,7 @@ mod headlines;
 mod logged;
 mod lvm;
 mod observer;
+mod odd_ios;
 mod outage;
 mod periods;
 mod rules;
@@ -24,11 +25,12 @@ mod tally;
 mod terms;
 mod together;
 mod violation;
+mod way;
 mod words;
 
 pub use advice::advice;
 #[doc(hidden)]
-pub use advice::{advice_for_lvm, longest_reconnect, reason_of_outage, surviving_io_timeout, tune_command};
+pub use advice::{advice_for_lvm, longest_reconnect, surviving_io_timeout, tune_command};
 pub use aftermath::aftermath;
 pub use ballots::{BallotPicture, PictureCell, PictureRow};
 pub use facts::Fact;
@@ -37,6 +39,7 @@ pub use logged::LogLine;
 pub use lvm::{Advice, Period};
 pub use model::history::Subject;
 pub use observer::Observer;
+pub use odd_ios::{OddIo, Oddity};
 pub use rules::{Rule, rule};
 pub use spans::{Span, State};
 pub use tally::{Harm, harm};
@@ -103,6 +106,8 @@ pub struct Account {
     pub facts: Vec<Fact>,
     /// The states of the hosts in the time that `facts` covers.
     pub spans: Vec<Span>,
+    /// The torn, late and failed I/Os of the daemons in that time.
+    pub odd_ios: Vec<OddIo>,
     /// The times in which a VM, a volume or a lease could not work.
     pub downtimes: Vec<model::harm::Downtime>,
     /// The hosts that have booted before the verdict.
@@ -223,7 +228,7 @@ impl Account {
         finding.lead.splice(..0, aftermath::origin_sentence(origin, case));
         finding.lead.extend(not_judged);
         finding.lead.extend(added_from.map(|at| aftermath::added_sentences(origin, case, &record.clock.time(at))));
-        let observer::RunRecord { clock, mut facts, spans, harm, end, .. } = record;
+        let observer::RunRecord { clock, mut facts, spans, odd_ios, harm, end, .. } = record;
         // Each migration and each refused start has a second copy. It matters only as a step.
         facts.retain(|fact| fact.kind != Kind::SecondCopy);
         facts.retain(|fact| case.setup.lvm.is_empty() || !lvm::is_routine(fact));
@@ -234,11 +239,35 @@ impl Account {
             clock,
             facts,
             spans,
+            odd_ios,
             downtimes: harm.downtimes,
             booted,
             ballot,
             end,
         }
+    }
+
+    /// Returns the line about the faults up to the verdict, as the events show them. A trace does not say which fault of its
+    /// scenario has made an I/O late. Empty: there are none, or the run is so long that only its last part is known.
+    pub fn faults_line(&self) -> String {
+        if self.is_incident || self.facts.len().max(self.odd_ios.len()) >= observer::KEPT / 2 {
+            return String::new();
+        }
+        let end = if let Verdict::Violated(violation) = &self.verdict { violation.at } else { self.end };
+        let of_ios = self.odd_ios.iter().filter(|io| io.from() <= end).map(|io| match io.oddity() {
+            Oddity::Torn => "torn",
+            Oddity::Late => "late I/O",
+            Oddity::Failed => "failed I/O",
+        });
+        let of_hosts = self.facts.iter().filter(|fact| fact.is_fault() && fact.at <= end).map(|fact| match fact.kind {
+            Kind::PowerLost => "power-loss",
+            Kind::StorageLost => "cut",
+            Kind::DaemonKilled => "kill-daemon",
+            _ => "of another kind",
+        });
+        let mut counts = std::collections::BTreeMap::new();
+        of_ios.chain(of_hosts).for_each(|kind| *counts.entry(kind).or_default() += 1);
+        crate::faults::line(counts, 1).map_or(String::new(), |line| line + "\n")
     }
 
     /// Returns the headline, the lead and the numbered steps as text for a terminal. Its lines are not yet wrapped.

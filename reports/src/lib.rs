@@ -28,6 +28,8 @@ pub mod estimate;
 #[doc(hidden)]
 pub mod excuses;
 #[doc(hidden)]
+pub mod faults;
+#[doc(hidden)]
 pub mod findings;
 #[doc(hidden)]
 pub mod harm;

@@ -7,7 +7,8 @@ use scenarios::sequences::{self, Search};
 use scenarios::{Case, Fault, ProfileName, RunRequest};
 
 /// The verbs within the fault model that no step has, each with the reason.
-const LEFT_OUT: [(&str, &str); 4] = [
+const LEFT_OUT: [(&str, &str); 5] = [
+    ("slow-io", "it delays all I/O alike, and `io` names the one that is late"),
     ("snapshot", "it only prepares a rollback"),
     ("index", "it works on other areas than that of the lease"),
     ("stall-task", "it draws its thread, and `stall` names each"),

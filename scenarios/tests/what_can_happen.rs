@@ -54,6 +54,7 @@ const NOT_DRAWN: &[(&str, Reason)] = &[
         Irrelevant("the reader turns them into `kind` or `fails_after`"),
     ),
     ("storage.vers", Irrelevant("it only lets I/O wait longer, and searches draw `fails_after` and `hard`")),
+    ("event.slow-io", Irrelevant("it only fixes the time of slow I/O, which searches draw at any time")),
     ("storage.reconnect", Irrelevant("it only prolongs a cut, and searches draw cuts of any length")),
     ("lockspace.io_timeout", Irrelevant("searches give each host its own, and a lockspace knows no other's")),
 ];

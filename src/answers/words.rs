@@ -9,7 +9,7 @@ use crate::selection::word;
 use model::history::Property;
 use reports::harm::OF_SHARED_WRITERS;
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
-use reports::{excuses, outcome};
+use reports::{excuses, faults, outcome};
 use scenarios::{Case, Scenario};
 use text::number::counted;
 
@@ -63,7 +63,7 @@ impl Answers<'_> {
         if judged.guided.is_some() {
             text += OF_GUIDED_RUNS;
         }
-        for sentence in self.of_coverage(finished) {
+        for sentence in self.of_faults(finished).into_iter().chain(self.of_coverage(finished)) {
             text += &(sentence + "\n");
         }
         if let Some(property) = self.failure_of_sanlock(*subject, judged) {
@@ -132,6 +132,21 @@ impl Answers<'_> {
             text += &(not_judged + "\n");
         }
         text
+    }
+
+    /// Returns sentences about the faults of the described run, or else of all runs.
+    fn of_faults(&self, Finished { subject, judged, run, .. }: &Finished<'_>) -> Vec<String> {
+        let counts = &judged.counts;
+        let line = match run.as_ref().filter(|_| judged.property.is_some()) {
+            Some(run) => faults::line(run.fired.iter().map(|(fault, times)| (fault.id(), times)), 1),
+            None => faults::line(counts.fired.clone(), counts.seeds),
+        };
+        let mut sentences = Vec::from_iter(line);
+        if !self.options.generated && judged.guided.is_none() && (judged.property.is_none() || is_own(subject.scenario))
+        {
+            sentences.extend(faults::without_effect(subject.scenario, subject.profile, counts));
+        }
+        sentences
     }
 
     /// Returns sentences about what the runs have tested, and about the keys of the scenario that had no effect.

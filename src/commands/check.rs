@@ -232,7 +232,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             print_answer(&answer, &subject, &again, arguments.detail, screen)?;
         }
         if let Some(trace) = answer.trace().cloned() {
-            write_run_files(&mut answer.judged, &trace, &again, &Invocation::default(), &run_files, screen)?;
+            write_run_files(&mut answer.judged, (&trace, None), &again, &Invocation::default(), &run_files, screen)?;
         }
         screen.say(if is_alone || only_sums_up { "" } else { "\n" })?;
         steps.push(answer.complete_up_to_steps);

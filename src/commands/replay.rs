@@ -111,6 +111,7 @@ fn print_replay(trace: &dyn Run, case: &Case<'_>, arguments: &Arguments, screen:
     listener.story.include_steps(&account);
     let summary = listener.story.lines(&replayed.verdict);
     described::print(&account, &described::engine_of(head), &summary, arguments.detail, screen)?;
+    screen.prose(&account.faults_line())?;
     screen.lines(&crash)?;
     if arguments.detail.verbose {
         screen.lines(&excuses)?;

@@ -68,7 +68,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let account = Account::of_run(&small, &interrupt::may_go_on).map_err(Misuse::new)?;
     let opening = described::engine_of(&small) + &describe_shrinking(&trace, &small, &shrunk);
     described::print(&account, &opening, &small.story, arguments.detail, screen)?;
-    screen.prose(&verdict_lines(&small))?;
+    screen.prose(&(account.faults_line() + &verdict_lines(&small)))?;
     if arguments.detail.verbose {
         screen.prose(&figures(&trace, &small, &shrunk))?;
     }
@@ -92,7 +92,11 @@ fn describe_shrinking(old: &Trace, small: &Trace, shrunk: &Shrunk) -> String {
         counted(hosts_used(small) as u64, "host"),
     );
     if old.scenario.text != small.scenario.text {
-        text += " The events alone do not show the failure, so the scenario was cut. The new file contains it.";
+        text += match old.way_of_replay() {
+            Replay::BySeed => " The events alone do not show the failure, so the scenario was cut.",
+            _ => " It is another run with the same bug, from a smaller scenario.",
+        };
+        text += " The new file contains it.";
     }
     if !shrunk.finished {
         text += " The search stopped early, so a longer --budget may cut more.";
@@ -106,7 +110,7 @@ fn verdict_lines(small: &Trace) -> String {
     if let Claim::Violated(property) = small.verdict {
         text += &format!("The shorter run still breaks {}. ", rule_in_words(property));
     }
-    text += "The seed is the number of the original run.\n";
+    text += "The seed is the number of the run from which it was cut.\n";
     text + &format!("{} ({}), seed {}: {}\n", shown(&small.scenario.name), small.profile, small.seed, small.verdict)
 }
 

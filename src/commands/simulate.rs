@@ -192,7 +192,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     {
         screen.warn(&count);
     }
-    if arguments.root_causes.root_causes {
+    if arguments.root_causes.root_causes && arguments.seed.is_none() {
         let seeds = arguments.seeds.clone().unwrap_or(USUAL_SEEDS);
         return root_causes::run(&scenarios, seeds, arguments, screen);
     }
@@ -247,6 +247,7 @@ fn run_campaigns(selected: Selection, arguments: &Arguments, screen: &mut Screen
         run_files: &run_files,
         detail: arguments.detail,
         is_alone: trials.len() == 1,
+        looks_longer: arguments.root_causes.root_causes,
     };
     print_answers(&mut trials, &answers, screen)?;
     if options.generated {
@@ -366,7 +367,8 @@ fn print_answers(trials: &mut [Trial<'_>], answers: &Answers<'_>, screen: &mut S
         if !answers.is_alone {
             screen.say("\n")?;
         }
-        answers.print(trial.shown(options), screen)?;
+        let decides = !trial.shows_production(options);
+        answers.print(trial.shown(options), decides, screen)?;
         screen.prose(&trial.other_engine(options))?;
     }
     Ok(())

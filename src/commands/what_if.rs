@@ -37,6 +37,7 @@ pub(crate) struct Arguments {
     /// One choice of settings: io_timeout, watchdog, kill_grace, no_path_retry, leases (classic or caw), timeout (true
     /// or false), or any key of the manager. For volume groups also lvm (the release), sanlock-timeout (the
     /// io_timeout), lock_args (such as persist,notimeout, or default), kill_command, kill_command_takes and adopt.
+    /// For faults: latency, sector, mix, or the name of a fault with its rate, as in torn=10 or power-loss=2min.
     /// Repeat the option for each choice. A single choice is compared with the scenario as it is
     #[arg(long, value_name = "KEY=VALUE,...", required = true)]
     set: Vec<Settings>,
@@ -117,7 +118,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     // The JSON always names the weak points of the kinds of lease.
     let kinds_of_lease = words::kinds_of_lease(&work, arguments.verbose);
     let shown = Comparison { kinds_of_lease, ..comparison.clone() };
-    words::print(&shown, &work, screen)?;
+    words::print(&shown, &work, &words::faults(&work, &all_runs), screen)?;
     if let Some(json) = json {
         json.write_text(&comparison.json())?;
     }

@@ -7,32 +7,34 @@ use crate::interrupt::may_go_on;
 use crate::misuse::Misuse;
 use crate::screen::Screen;
 use page::remedies::{NOT_TESTED, Remedies, Remedy, WHAT_TO_DO, WHY, general_advice};
-use reports::account::{Account, Advice, Severity, reason_of_outage};
+use reports::account::{Account, Advice, Severity};
+use scenarios::cause::Effort;
 use scenarios::{Run, Scenario, Verdict};
 
-/// The cause of a failed ballot for which no single flaw is to blame.
-const OF_BALLOT: &str = "This is a bug in how sanlock votes, as the steps show. With leaselab's repairs to sanlock, \
-    the run no longer fails. `--verbose` tells more about the flaws and their fixes.";
+/// Looks for the cause of a run, if that is worth the time. `None`: it is not, or the user has interrupted the search.
+pub(crate) fn search_cause(
+    run: &dyn Run,
+    account: &Account,
+    looks_longer: bool,
+    is_for_page: bool,
+) -> Option<Remedies> {
+    let effort = if looks_longer { Effort::long(&may_go_on) } else { Effort::usual(&may_go_on) };
+    let is_wanted = is_worth_runs(&run.head().scenario, account) || looks_longer && !account.verdict.holds();
+    is_wanted.then(|| Remedies::search(run, account, effort, is_for_page)).filter(|_| may_go_on())
+}
 
-/// Prints what helps against the result of a run, in paragraphs that each end with an empty line.
+/// Prints what helps against the result of a run, in paragraphs that each end with an empty line. `longer` is the command
+/// that looks longer for its cause, if there is one.
 pub(crate) fn print_advice(
     run: &dyn Run,
     account: &Account,
+    (searched, longer): (Option<&Remedies>, Option<&str>),
     detail: Detail,
     screen: &mut Screen,
 ) -> Result<(), Misuse> {
     let scenario = &run.head().scenario;
-    let mut searched = None;
-    if is_worth_runs(scenario, account) && !screen.is_quiet {
-        // The runs that an interrupt has left out might have found a cause.
-        searched = Some(Remedies::of_few_runs(run, account, &may_go_on)).filter(|_| may_go_on());
-    }
-    let reason = reason_of_outage(&run.head().case(), account);
     let Some(remedies) = searched else {
         let advice = general_advice(run.head(), account, false);
-        if let Some(reason) = reason {
-            paragraph(WHY, reason, screen)?;
-        }
         if advice.is_empty()
             && let Some(text) = without_search(scenario, account)
         {
@@ -43,13 +45,13 @@ pub(crate) fn print_advice(
 
     let (mut fixes, own): (Vec<_>, Vec<_>) =
         remedies.helpful.iter().partition(|remedy| remedies.is_for_developers(remedy));
-    let has_only_suspects = remedies.cause.is_none() && own.is_empty() && !fixes.is_empty();
-    if has_only_suspects && account.ballot.is_some() && !scenario.beyond && !detail.verbose {
-        paragraph(WHY, OF_BALLOT, screen)?;
+    let mut why = remedies.why(scenario);
+    if remedies.cause.is_none() && remedies.weak_points().is_empty() {
         fixes.clear();
-    } else {
-        paragraph(WHY, &why(&remedies, reason, scenario), screen)?;
+        why.extend(longer.map(|command| format!("\nTo look longer for the cause: {command}")));
     }
+    paragraph(WHY, &why, screen)?;
+    let with_evidence = |remedy: &Remedy| format!("{} {}", remedy.text, remedies.evidence(remedy));
     for remedy in &own {
         paragraph(WHAT_TO_DO, &with_evidence(remedy), screen)?;
     }
@@ -71,15 +73,6 @@ pub(crate) fn print_advice(
         paragraph("The names of the flaws", &text, screen)?;
     }
     Ok(())
-}
-
-/// Says what the search has found. Without a cause, begins with the `reason` that the steps show.
-fn why(remedies: &Remedies, reason: Option<&str>, scenario: &Scenario) -> String {
-    match reason.filter(|_| remedies.cause.is_none()) {
-        Some(reason) if remedies.helpful.is_empty() && !scenario.beyond => reason.to_owned(),
-        Some(reason) => format!("{reason} {}", remedies.why(scenario)),
-        None => remedies.why(scenario),
-    }
 }
 
 /// Whether the cause of a violation is worth its further runs: that of a split brain, or of any violation in a user's
@@ -108,13 +101,6 @@ fn without_search(scenario: &Scenario, account: &Account) -> Option<&'static str
         }
         _ => None,
     }
-}
-
-/// Returns the text of a remedy, and whether a run has tested it.
-fn with_evidence(remedy: &Remedy) -> String {
-    let evidence =
-        if remedy.proof.is_some() { "With this change, the simulated run no longer fails." } else { NOT_TESTED };
-    format!("{} {evidence}", remedy.text)
 }
 
 /// Prints advice that no run has tested, with its procedures. `is_first`: whether no other advice stands before it.

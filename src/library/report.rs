@@ -16,6 +16,10 @@ pub struct Report {
     warnings: Vec<String>,
     /// The description of each thing that keeps the report from being green, the worst first.
     failures: Vec<String>,
+    /// The line about the faults that took effect.
+    faults: String,
+    /// The text of the worst scenario if it has no file, with a request to save it.
+    file_to_save: String,
     trace: Option<Trace>,
 }
 
@@ -25,7 +29,7 @@ impl Report {
         wrong.sort_by_key(|check| (check.is_stale(), outcome::worst_first(&check.judged)));
         let mut failures = Vec::new();
         if let [worst, others @ ..] = &wrong[..] {
-            failures.push(worst.failure() + &given.file_to_save(worst.scenario));
+            failures.push(worst.failure());
             failures.extend(
                 others.iter().map(|check| format!("{}Again: {}\n", outcome::line(&check.judged), check.again())),
             );
@@ -38,7 +42,14 @@ impl Report {
         for subject in &findings.bounded_searches {
             warnings.push(format!("{subject}: The quick gate has searched only the first states of this world."));
         }
-        Report { results, warnings, failures, trace: wrong.first().and_then(|worst| worst.trace()) }
+        Report {
+            results,
+            warnings,
+            failures,
+            faults: findings.faults(),
+            file_to_save: wrong.first().map_or(String::new(), |worst| given.file_to_save(worst.scenario)),
+            trace: wrong.first().and_then(|worst| worst.trace()),
+        }
     }
 
     /// Whether each verdict is the one that its scenario expects. "Undecided" and "not exercised" are not green.
@@ -78,6 +89,8 @@ impl fmt::Display for Report {
             writeln!(f, "{}.", outcome::headline_of_all(&self.results, None))?;
         }
         f.write_str(&self.failures.join("\n"))?;
-        self.warnings.iter().try_for_each(|warning| writeln!(f, "Note: {warning}"))
+        f.write_str(&self.faults)?;
+        self.warnings.iter().try_for_each(|warning| writeln!(f, "Note: {warning}"))?;
+        f.write_str(&self.file_to_save)
     }
 }

@@ -104,7 +104,9 @@ impl Given {
     /// Returns the file that the command about a failure of `scenario` needs, with a sentence. Empty: it needs none.
     pub(super) fn file_to_save(&self, scenario: &Scenario) -> String {
         match self.in_memory.iter().find(|given| given.file == scenario.file && is_own(given)) {
-            Some(given) => format!("For that command, save this as {}:\n\n{}\n", given.file, given.text.trim_end()),
+            Some(given) => {
+                format!("For the first command, save this as {}:\n\n{}\n", given.file, given.text.trim_end())
+            }
             None => String::new(),
         }
     }

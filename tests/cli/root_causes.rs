@@ -93,7 +93,7 @@ fn a_story_is_climbed_by_its_seeds() {
 fn it_is_for_3_8_5_and_for_nothing_that_it_does_not_write() {
     let cases: [&[&str]; 5] = [
         &["simulate", "swarm", "--root-causes"],
-        &["simulate", "swarm", "--root-causes", "--profile", "sanlock_3_8_5", "--seed", "1"],
+        &["simulate", "swarm", "--root-causes", "--profile", "sanlock_3_8_5", "--seed", "1", "-o", "x.md"],
         &["check", "check-ballots-2", "--root-causes"],
         &["check", "check-ballots-2", "--root-causes", "--profile", "sanlock_3_8_5", "--json", "x.json"],
         &["check", "check-ballots-2", "--profile", "sanlock_3_8_5", "-o", "x.md"],

@@ -58,6 +58,7 @@ fn simulate_explains_two_owners() {
             meant to show such a failure, so it counts as expected. The seed is the number
             that repeats the run.
             daemon-crash (sanlock_3_8_5), seed 0: I-EX is violated, as expected
+            Faults that took effect in this run: 1 kill-daemon.
             Again: leaselab simulate daemon-crash --profile sanlock_3_8_5 --seed 0
         "#]],
     );
@@ -96,6 +97,7 @@ fn simulate_explains_two_copies_of_a_machine() {
             scenario is meant to show such a failure, so it counts as expected. The seed is
             the number that repeats the run.
             vm-false-confirmation (without_leases), seed 92: I-ONE is violated, as expected
+            Faults that took effect in this run: 1 confirm-rebooted, 1 cut-link.
             Again: leaselab simulate vm-false-confirmation --profile without_leases --seed 92
         "#]],
     );
@@ -119,10 +121,6 @@ fn simulate_explains_a_failover() {
               4. 3:47  db began to run on host B.
               5. 6:30  The storage of host A answered again.
 
-            Why it happened. A host must keep renewing its leases on the storage. If it
-            cannot (for 80 s, by default), it must stop everything that uses them, because
-            other hosts may soon take them over.
-
             What to do. If you cannot accept this downtime, `leaselab what-if` shows whether
             other settings shorten it.
 
@@ -131,6 +129,7 @@ fn simulate_explains_a_failover() {
             safely. The scenario allows this harm, so it is no failure. If you can accept
             it, too, it needs no action.
 
+            Faults that took effect in this run: 1 cut.
             A fault hit a host that ran a VM or held a lease in this run.
             Again: leaselab simulate vm-storage-loss --profile hardened --seed 1
         "#]],
@@ -156,6 +155,7 @@ fn simulate_sums_up_seeds_that_hold() {
 
             More runs could still find a failure. With 95 % confidence, fewer than 1 in 6
             runs would have one.
+            Faults that took effect in 20 runs: 16 power-loss.
             A fault hit a host that held a lease in 15 of 20 runs.
             To see how sanlock 3.8.5 fails:
             leaselab simulate power-loss --profile sanlock_3_8_5 --property I-STATUS
@@ -177,6 +177,7 @@ fn simulate_sums_up_several_scenarios() {
             I-STATUS is the rule that sanlock reports the status of other hosts correctly.
             power-loss (sanlock_3_8_5): expected violated I-STATUS, found no violation in 5
             seeds: too few to say how rare one would be
+            Faults that took effect in 5 runs: 3 power-loss.
 
             Host A used its lease 3 min 14 s too long.
             This is a simulation of sanlock 3.8.5 (sanlock_3_8_5).
@@ -203,12 +204,13 @@ fn simulate_sums_up_several_scenarios() {
             them (I-WD). The scenario is meant to show such a failure, so it counts as
             expected. The seed is the number that repeats the run.
             no-watchdog (sanlock_3_8_5), seed 0: I-WD is violated, as expected
+            Faults that took effect in this run: 1 cut, 1 ignore-term, 1 slow-death.
             Again: leaselab simulate no-watchdog --profile sanlock_3_8_5 --seed 0
 
             Host B refused lease R1 for a reason that was not true.
             This is a simulation of sanlock 3.8.5 (sanlock_3_8_5).
-            At 4:41, host B refuses R1 because another host owns it, but no other host that
-            lived did so since that was asked at 4:41. Programs act on these answers.
+            At 4:41, host B refuses R1 because another host owns it, but no live host has
+            owned it since the request at 4:41. Programs act on these answers.
 
               1. 0:49  Host B lost its storage.
               2. 1:11  Host A lost its storage.
@@ -232,6 +234,7 @@ fn simulate_sums_up_several_scenarios() {
             meant to show such a failure, so it counts as expected. The seed is the number
             that repeats the run.
             mixed-io-timeouts (sanlock_3_8_5), seed 1: I-ANS is violated, as expected
+            Faults that took effect in this run: 3 cut, 1 power-loss.
             Again: leaselab simulate mixed-io-timeouts --profile sanlock_3_8_5 --seed 1
             2 of 3 verdicts as expected, 1 undecided
         "#]],
@@ -459,6 +462,7 @@ fn what_if_compares_two_timeouts() {
             Median downtime        143 s          305 s
 
             No run had a reset of a host or two owners of a lease.
+            Faults that took effect in 40 runs: 40 cut.
 
             What to do. Consider io_timeout 51. It is the shortest that survives an outage
             of 300 s, whenever that begins. The price is a slower failover: a lease of a

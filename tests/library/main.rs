@@ -12,6 +12,7 @@ mod lvm_releases;
 mod lvm_worlds;
 mod own_failure;
 mod pool_walks;
+mod random_faults;
 #[path = "../support/mod.rs"]
 mod support;
 mod timings;

@@ -219,6 +219,17 @@ impl World {
         outputs.clear();
     }
 
+    /// Goes on with a `setup` that differs only in its behaviours, also in the daemons that run: see [`Engine::adopt`].
+    #[doc(hidden)]
+    pub fn adopt(&mut self, setup: std::sync::Arc<crate::Setup>) {
+        for (state, host) in self.hosts.iter_mut().zip(&setup.hosts) {
+            if let Some(engine) = &mut state.engine {
+                engine.adopt(if state.is_upgraded { host.upgraded_profile() } else { host.config.profile });
+            }
+        }
+        self.setup = setup;
+    }
+
     /// Boots the engine of a host, or its external daemon, and executes the first outputs. `last_life` is what the
     /// daemon knows about its previous run.
     pub(super) fn start_daemon(&mut self, host: Host, last_life: PreviousRun, sink: &mut dyn Sink) {

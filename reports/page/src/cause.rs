@@ -63,16 +63,28 @@ pub(crate) fn of_shared_mode() -> Cause {
     Cause::new(Culprit::Setting(Key::Mode), text.to_owned())
 }
 
-/// Describes a weak point as the cause of a violation. `hosts` are those that the violation is about.
-pub(crate) fn of(point: WeakPoint, case: &Case<'_>, hosts: &[Host]) -> Cause {
-    let mut text = format!("The software has a flaw: {}.", point.sentence_about("sanlock"));
+/// Describes several weak points, each with a number.
+pub(crate) fn listed(points: &[WeakPoint]) -> String {
+    let sentences = (1..).zip(points).map(|(number, point)| format!("({number}) {}.", point.sentence_about("sanlock")));
+    sentences.collect::<Vec<_>>().join(" ")
+}
+
+/// Describes the weak points that a violation needs. The first one is the culprit. `hosts` are those that the violation
+/// is about.
+pub(crate) fn of(points: &[WeakPoint], case: &Case<'_>, hosts: &[Host]) -> Cause {
+    let point = points[0];
+    let mut text = match points.len() {
+        1 => format!("The software has a flaw: {}.", point.sentence_about("sanlock")),
+        flaws => format!("The software has {flaws} flaws, and this failure needs each of them: {}", listed(points)),
+    };
     if let Some(setting) = blamed(point) {
         text += &format!(" In this run, {}.", setting.values(&case.setup, hosts));
         if setting == Setting::HostName && hosts.iter().any(|host| !case.scenario.names_host(*host)) {
             text += " leaselab chooses such a name if the scenario sets none.";
         }
     }
-    Cause { text, evidence: evidence(point), culprit: Culprit::WeakPoint(point.behaviour) }
+    let of_which = if points.len() > 1 { "About the first flaw: " } else { "" };
+    Cause { text, evidence: of_which.to_owned() + &evidence(point), culprit: Culprit::WeakPoint(point.behaviour) }
 }
 
 /// Says whether the real sanlock was seen to have a weak point.

@@ -4,42 +4,22 @@
 //! The amount of work depends only on the scenario, so the counts are the same on every machine.
 
 mod changes;
-mod search;
-mod series;
+mod flaws;
+mod measures;
+mod settings;
 mod words;
 
 pub use crate::cause::{Cause, Culprit, Key};
+pub use scenarios::cause::Count;
 #[doc(hidden)]
 pub use words::{NOT_TESTED, WHAT_TO_DO, WHY};
 
 use explain::procedures::Instructions;
 use explain::weak_points::WeakPoint;
-use model::history::Property;
-use reports::account::{Account, Advice, advice, advice_for_lvm};
+use measures::Measure;
+use reports::account::{Account, Advice, advice, advice_for_lvm, rule};
+use scenarios::cause::{Effort, FlawSearch, RUNS, Series, is_about_availability};
 use scenarios::{Case, ProfileName, Run, Scenario, Trace, Verdict};
-use search::Search;
-use series::{Measure, Series, count_runs};
-
-/// The largest number of runs with one change.
-const RUNS: u64 = 100;
-
-/// In how many runs the counted harm, such as two owners, happened.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Count {
-    /// The runs with that harm.
-    pub found: u64,
-    /// All runs.
-    pub runs: u64,
-    /// The seed of the first run with that harm.
-    pub first_seed: Option<u64>,
-}
-
-impl Count {
-    /// Whether there were runs, and none had the harm.
-    pub fn is_never(self) -> bool {
-        self.runs > 0 && self.found == 0
-    }
-}
 
 /// The evidence for a remedy: the counts of one set of seeds, run without and with the change.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -70,17 +50,13 @@ impl Remedy {
     pub fn new(title: impl Into<String>, text: impl Into<String>, proof: Option<Proof>) -> Remedy {
         Remedy { title: title.into(), text: text.into(), proof, procedures: Vec::new() }
     }
-}
 
-/// What is known about single weak points if all fixes together prevent a violation, but no cause is proved.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-struct Suspects {
-    /// Those that each violate the rule with this seed when all others are fixed. Empty unless `preventing` is.
-    sufficient: Vec<WeakPoint>,
-    /// Those whose fix alone prevents it in this run, perhaps only by shifting its times.
-    preventing: Vec<WeakPoint>,
-    /// Whether each fix was tried alone, and none prevents it in this run.
-    is_no_fix_enough: bool,
+    fn tested(title: &str, mut text: String, proof: Proof) -> Remedy {
+        if let Some(seed) = proof.with.first_seed {
+            text += &format!(" Some other runs still fail with this change, such as that of `--seed {seed}`.");
+        }
+        Remedy::new(title, text, Some(proof))
+    }
 }
 
 /// All that further runs say about a finding.
@@ -98,17 +74,22 @@ pub struct Remedies {
     is_searched: bool,
     /// The one of `helpful` that changes a program.
     fix: Option<Remedy>,
-    /// The weak point that `cause` blames.
-    weak_point: Option<WeakPoint>,
-    /// `None`: there is a cause, or the fixes of all weak points were not shown to help.
-    suspects: Option<Suspects>,
+    /// Those that `cause` blames, or else those that each cause the violation alone.
+    weak_points: Vec<WeakPoint>,
+    /// The time from which the runs of the proof continue this one. `None`: they are whole runs.
+    pub(crate) fork: Option<String>,
 }
 
 impl Remedies {
     /// Tries the changes that may prevent the violation or the incident of a run, while `go_on` returns true. The
     /// advice about the io_timeout of an incident is not among them: the caller has it from `tune`.
     pub fn of(run: &dyn Run, account: &Account, go_on: &dyn Fn() -> bool) -> Remedies {
-        let (head, mut remedies) = (run.head(), Remedies::with_counts_of(RUNS, run, account, go_on));
+        Remedies::search(run, account, Effort::usual(go_on), true).for_page(run.head(), account, go_on)
+    }
+
+    /// Adds what a page says apart from the result of [`Remedies::search`].
+    pub fn for_page(self, head: &Trace, account: &Account, go_on: &dyn Fn() -> bool) -> Remedies {
+        let mut remedies = self;
         remedies.helpful.extend(general_advice(head, account, remedies.cause.is_some()).into_iter().map(untested));
         if head.scenario.incident.is_some() {
             remedies.prevented = harm_prevented_by_leases(head, go_on);
@@ -120,15 +101,31 @@ impl Remedies {
     /// Finds the same cause of a violation and the same change, with only as many runs as their proof takes. Leaves
     /// out the advice that follows from the steps.
     pub fn of_few_runs(run: &dyn Run, account: &Account, go_on: &dyn Fn() -> bool) -> Remedies {
-        Remedies::with_counts_of(0, run, account, go_on)
+        Remedies::search(run, account, Effort::usual(go_on), false)
     }
 
-    fn with_counts_of(runs: u64, run: &dyn Run, account: &Account, go_on: &dyn Fn() -> bool) -> Remedies {
+    /// Looks for the cause of a violation. A page shows counts of more seeds than the proof takes, but they decide nothing.
+    pub fn search(run: &dyn Run, account: &Account, effort: Effort<'_>, is_for_page: bool) -> Remedies {
         let Verdict::Violated(violation) = &account.verdict else { return Remedies::default() };
         if account.has_two_sharers() {
             return Remedies { cause: Some(crate::cause::of_shared_mode()), ..Remedies::default() };
         }
-        Remedies { is_searched: true, ..Search::new(run, account, violation.property, go_on).remedies(runs) }
+        let (head, mut search) = (run.head(), FlawSearch::new(run, violation, effort));
+        search.counted_seeds = if is_for_page { RUNS } else { 0 };
+        let of_setting = |search: &mut FlawSearch<'_>| settings::find((head, account, violation), search, effort);
+        let of_flaws =
+            |search: &mut FlawSearch<'_>| flaws::remedies(&search.blame(), head, account, &rule(violation.property));
+        // Settings decide about harm, and a fix that only waits longer can look like a cure. Any other rule must hold with
+        // any setting.
+        let found = if is_about_availability(violation.property) && head.mutant.is_none() {
+            of_setting(&mut search).or_else(|| of_flaws(&mut search))
+        } else {
+            match of_flaws(&mut search) {
+                Some(found) if found.cause.is_some() => Some(found),
+                unproved => of_setting(&mut search).or(unproved),
+            }
+        };
+        Remedies { is_searched: true, ..found.unwrap_or_default() }
     }
 
     /// Whether only the developers of a program can carry a remedy out, and no operator.
@@ -160,16 +157,19 @@ fn untested(advice: Advice) -> Remedy {
 
 /// Runs the first seeds of a scenario, and counts those in which a lease has two owners.
 pub fn two_owners(scenario: &Scenario, profile: ProfileName, go_on: &dyn Fn() -> bool) -> Count {
-    let cases = (0..RUNS).map(|seed| Case::new(scenario, profile, seed));
-    count_runs(cases, Measure::Violated(Property::Exclusion), go_on)
+    Series::new(0, Effort::usual(go_on), |seed, left| {
+        Measure::TwoOwners.has_harm(Case::new(scenario, profile, seed), left)
+    })
+    .count(RUNS)
 }
 
 /// Runs the first seeds, each in the scenario that `scenario_of` returns for it, and counts those in which a host loses
 /// its leases.
 pub fn lost_leases(scenario_of: &dyn Fn(u64) -> Scenario, profile: ProfileName, go_on: &dyn Fn() -> bool) -> Count {
-    let scenarios = (0..RUNS).map(scenario_of).collect::<Vec<_>>();
-    let cases = (0..).zip(&scenarios).map(|(seed, scenario)| Case::new(scenario, profile, seed));
-    count_runs(cases, Measure::LostLeases, go_on)
+    Series::new(0, Effort::usual(go_on), |seed, left| {
+        Measure::LostLeases.has_harm(Case::new(&scenario_of(seed), profile, seed), left)
+    })
+    .count(RUNS)
 }
 
 /// Replays an incident with and without leases. Returns a text with both counts if only the runs without leases have
@@ -179,7 +179,11 @@ fn harm_prevented_by_leases(head: &Trace, go_on: &dyn Fn() -> bool) -> Option<Re
     if head.scenario.vms.is_empty() {
         return None;
     }
-    let series = |profile| Series::new(head.scenario.clone(), profile, head.seed, Measure::TwoCopies, go_on);
+    let series = |profile| {
+        Series::new(head.seed, Effort::usual(go_on), move |seed, left| {
+            Measure::TwoCopies.has_harm(Case::new(&head.scenario, profile, seed), left)
+        })
+    };
     let without = series(ProfileName::WithoutLeases).count(RUNS);
     let with = series(head.profile).count(without.runs);
     let text = "A VM was started on a second host while it ran on the first. Its lease made the second copy wait.";

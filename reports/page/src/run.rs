@@ -16,6 +16,7 @@ use text::number::grouped;
 
 /// The note below a fix of the software.
 const ONLY_SIMULATED: &str = "leaselab's fixes exist only in its simulation. You cannot install them.";
+const THIS_CHANGE: &str = "this change";
 /// The largest number of events in the list, apart from the steps and the lines of logs.
 const EVENTS_MAX: usize = 60;
 /// The terms that a page about shared LVM explains.
@@ -143,7 +144,7 @@ impl RunPage<'_> {
     /// harm that leases prevented. A section without content is left out.
     fn remedy_sections(&self) -> Html {
         let list = |title: &str, remedies: &[Remedy], change: &str| {
-            let items = remedies.iter().map(|item| remedy_item(item, change)).collect::<Html>();
+            let items = remedies.iter().map(|item| remedy_item(item, change, self.remedies)).collect::<Html>();
             if remedies.is_empty() { items } else { section(title, html!("<ul class=fixes>{}</ul>", items)) }
         };
         let title = if !self.head.scenario.lvm.is_empty() {
@@ -163,7 +164,7 @@ impl RunPage<'_> {
             Some(text) => section(WHAT_TO_DO, html!("<p>{}</p>", with_code(&text))),
             None => list(WHAT_TO_DO, &untested, ""),
         };
-        html!("<div>{}{}{}{}</div>", list(title, &tested, "this change"), note, advice, prevented)
+        html!("<div>{}{}{}{}</div>", list(title, &tested, THIS_CHANGE), note, advice, prevented)
     }
 
     /// Returns the section that lists the events and log lines within the timeline. Beside the list, a script shows the
@@ -354,8 +355,9 @@ fn fact_markup(fact: &Fact) -> Html {
 
 /// Returns the list item for a remedy, with the counts that support it. `change` names what differs between the counted
 /// runs, such as "the lease".
-fn remedy_item(remedy: &Remedy, change: &str) -> Html {
+fn remedy_item(remedy: &Remedy, change: &str, all: &Remedies) -> Html {
     let proof = match &remedy.proof {
+        Some(_) if all.fork.is_some() && change == THIS_CHANGE => html!("{}", all.evidence(remedy)),
         Some(Proof { without: Count { runs: 1, found: 1, .. }, with, .. }) if with.is_never() => {
             html!("Tested on this run alone, which does not fail with {}.", change)
         }

@@ -4,7 +4,7 @@
 use model::Instant;
 use model::action::HostReport;
 use model::setup::{Host, LockKind, Process};
-use reports::account::{Account, Clock, Fact, Names, Period, Phrase, Span, State, Subject};
+use reports::account::{Account, Clock, Fact, Names, Oddity, Period, Phrase, Span, State, Subject};
 use text::html;
 use text::html::timeline::Window;
 use text::html::{Html, section};
@@ -25,6 +25,15 @@ const FAULTS: [(State, &str); 4] = [
     (State::Stalled, "stalled"),
     (State::Off, "off"),
 ];
+
+/// The odd I/Os that a host's lane marks, each with its CSS class and its label.
+const ODDITIES: [(Oddity, &str, &str); 3] = [
+    (Oddity::Late, "late", "late I/O"),
+    (Oddity::Failed, "failed", "failed I/O"),
+    (Oddity::Torn, "torn", "torn write"),
+];
+/// A lane has at most one mark of each kind in this share of the window.
+const IO_MARK_WIDTH: f64 = 0.005;
 
 /// Converts a moment to seconds, the unit of the timeline's axis.
 pub(crate) fn seconds(at: Instant) -> f64 {
@@ -106,6 +115,11 @@ impl<'a> Timeline<'a> {
         let key = coloured.map(|host| {
             html!("<span><i class='sw {}'></i>{}</span> ", colour(self.account, *host), self.names.host(*host))
         });
+        let marked = ODDITIES
+            .iter()
+            .filter(|(oddity, ..)| drawn_hosts.iter().any(|host| !self.odd_ios(*host, *oddity).is_empty()));
+        let key =
+            key.chain(marked.map(|(_, class, label)| html!("<span><i class='sw {}'></i>{}</span> ", class, label)));
         section(
             &title,
             html!(
@@ -164,6 +178,41 @@ impl<'a> Timeline<'a> {
         self.window.bar(class, seconds(from), seconds(to), text)
     }
 
+    /// Returns the periods within the window, in seconds, in which a host had I/Os of one kind. The bar of a lost storage
+    /// stands for the I/Os that it holds up.
+    fn odd_ios(&self, host: Host, oddity: Oddity) -> Vec<(f64, f64)> {
+        let Account { spans, odd_ios, .. } = self.account;
+        let outages =
+            spans.iter().filter(|span| (span.host, span.state) == (host, State::NoStorage)).collect::<Vec<_>>();
+        let mut periods = Vec::<(f64, f64)>::new();
+        for io in odd_ios.iter().filter(|io| (io.host, io.oddity()) == (host, oddity)) {
+            let (from, to) = (seconds(io.from()).max(self.window.from), seconds(io.to).min(self.window.to));
+            if from > to
+                || oddity != Oddity::Torn && outages.iter().any(|span| span.from <= io.to && io.from() <= span.to)
+            {
+                continue;
+            }
+            match periods.last_mut() {
+                Some((begun, until)) if self.window.share(from) - self.window.share(*begun) < IO_MARK_WIDTH => {
+                    *until = until.max(to)
+                }
+                _ => periods.push((from, to)),
+            }
+        }
+        periods
+    }
+
+    /// Draws a mark for each odd I/O of a host, from its issue to its end.
+    fn io_marks(&self, host: Host) -> Html {
+        let marks = ODDITIES.iter().flat_map(|(oddity, class, label)| {
+            let periods = self.odd_ios(host, *oddity).into_iter();
+            periods.map(move |(from, to)| {
+                html!("<i class='io {}' style='--a:{};--b:{}' title='{}'></i>", class, from, to, label)
+            })
+        });
+        track("ios", marks.collect())
+    }
+
     /// Draws the lane of a host: when it had the subject (if there is one), its faults, and the numbers of its steps.
     /// The first lane also gets the steps that belong to no host.
     fn host_lane(&self, host: Host, subject: Option<Subject>, is_first: bool) -> Html {
@@ -195,7 +244,12 @@ impl<'a> Timeline<'a> {
         });
         let marks =
             self.step_marks(|step| step.report.is_none() && (step.concerns(host) || is_first && step.host.is_none()));
-        let tracks = [track("", uses.collect())].into_iter().chain(of_lvm).chain(faults).chain([marks]).collect();
+        let tracks = [track("", uses.collect())]
+            .into_iter()
+            .chain(of_lvm)
+            .chain(faults)
+            .chain([self.io_marks(host), marks])
+            .collect();
         let idle = match (volume, subject) {
             (Some(volume), _) => format!("{volume} is not active"),
             (None, Some(_)) => format!("does not {verb} {name}"),

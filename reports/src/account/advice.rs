@@ -3,7 +3,7 @@
 use super::facts::Kind;
 use super::{Account, Advice, Names, SECOND, State, lvm};
 use model::history::Property;
-use scenarios::{Case, Command, ProfileName, Scenario, StorageKind, Verdict};
+use scenarios::{Case, Command, Scenario, StorageKind, Verdict};
 
 /// An outage this long is no failover of a storage, and nothing for which one would choose timeouts.
 const OUTAGE_MAX: u64 = 300 * SECOND;
@@ -35,36 +35,6 @@ pub fn advice(case: &Case<'_>, account: &Account) -> Vec<Advice> {
 /// Returns the part of [`advice`] that is about shared LVM.
 pub fn advice_for_lvm(case: &Case<'_>, account: &Account) -> Vec<Advice> {
     if case.setup.lvm.is_empty() { Vec::new() } else { lvm::advice(case, account) }
-}
-
-/// Explains the rule of sanlock that is behind a kill or a downtime. `None`: the run has no such harm, or its steps
-/// show no such rule at work.
-pub fn reason_of_outage(case: &Case<'_>, account: &Account) -> Option<&'static str> {
-    let is_outage = match &account.verdict {
-        Verdict::Holds => !account.downtimes.is_empty(),
-        Verdict::Violated(violation) => matches!(violation.property, Property::Up | Property::Reactivation),
-        Verdict::Asserted { .. } => false,
-    };
-    let do_leases_expire = case.profile != ProfileName::WithoutLeases
-        && case.scenario.lockspaces.iter().all(|lockspace| lockspace.format.has_timeout());
-    if !is_outage || !do_leases_expire || account.is_incident {
-        return None;
-    }
-    let has_step = |kind| account.finding.steps.iter().any(|step| step.kind == kind);
-    let vms = &case.scenario.vms;
-    if has_step(Kind::StorageLost) && (has_step(Kind::LeasesLost) || has_step(Kind::KillPath)) {
-        Some(
-            "A host must keep renewing its leases on the storage. If it cannot (for 80 s, by default), it must stop \
-             everything that uses them, because other hosts may soon take them over.",
-        )
-    } else if has_step(Kind::PowerLost) && !vms.is_empty() && vms.iter().all(|vm| vm.lease.is_some()) {
-        Some(
-            "sanlock cannot tell a dead host from one that still writes. So while a host is silent, its leases stay \
-             blocked until they expire: by default, 140 s after its last renewal.",
-        )
-    } else {
-        None
-    }
 }
 
 /// Returns the advice for a host that has lost its leases or stopped a VM in an outage of its storage.

@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use text::number::length;
 
 /// An I/O that takes this long is worth a sentence.
-const SLOW: u64 = 2 * SECOND;
+pub(super) const SLOW: u64 = 2 * SECOND;
 
 /// The kind of a fact. It decides how well the fact can explain a result.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -66,6 +66,7 @@ impl Account {
             self.finding = outage::finding(
                 case,
                 &RunRecord {
+                    odd_ios: Vec::new(),
                     ballots: Default::default(),
                     clock: self.clock,
                     facts,

@@ -2,6 +2,7 @@
 
 use super::ballots::{BallotLog, Moment};
 use super::facts::{Fact, Kind, Narrator};
+use super::odd_ios::{OddIo, OddIos};
 use super::spans::{Span, Spans, State};
 use super::{Clock, Names, SECOND, Subject};
 use lease_core::api::EngineEvent;
@@ -12,7 +13,7 @@ use model::{Event, Instant, Sink};
 use scenarios::{Case, IncidentClock};
 
 /// At least this many facts and ended spans are kept, and at most twice as many. Each virtual machine raises the limit.
-const KEPT: usize = 2_048;
+pub(super) const KEPT: usize = 2_048;
 /// A fact of a kind that comes in series is left out if one of this many facts before it has the same text, within a
 /// minute.
 const COMPARED: usize = 16;
@@ -26,6 +27,7 @@ pub struct Observer<'a> {
     facts: Vec<Fact>,
     spans: Spans,
     ballots: BallotLog,
+    odd_ios: OddIos,
     meter: HarmMeter,
     /// In the replay of an incident: the renewal whose time of day the logs state. Its `nth` counts down to that
     /// renewal.
@@ -48,6 +50,7 @@ pub(super) struct RunRecord {
     pub(super) clock: Clock,
     pub(super) facts: Vec<Fact>,
     pub(super) spans: Vec<Span>,
+    pub(super) odd_ios: Vec<OddIo>,
     /// It ends with the violation.
     pub(super) ballots: BallotLog,
     /// Empty for an incident, whose account has the times of the logs.
@@ -67,6 +70,7 @@ impl<'a> Observer<'a> {
             facts: Vec::new(),
             spans: Spans::default(),
             ballots: BallotLog::default(),
+            odd_ios: OddIos::default(),
             meter: case.harm_meter(),
             incident: case.scenario.incident.clone(),
             clock: Clock::Run,
@@ -117,6 +121,7 @@ impl<'a> Observer<'a> {
             clock: self.clock,
             facts: self.facts,
             spans,
+            odd_ios: self.odd_ios.finish(end.max(self.now)),
             ballots: self.ballots,
             end: end.max(self.now),
             healed_at: self.healed_at,
@@ -178,6 +183,10 @@ impl Sink for Observer<'_> {
         }
         if at <= self.keeps_all_from {
             self.ballots.follow(self.names.0, Moment { at, place: self.narrator.place }, event);
+        }
+        self.odd_ios.follow(self.names.0, Moment { at, place: self.narrator.place }, event);
+        if at < self.keeps_all_from {
+            drop_oldest(&mut self.odd_ios.ended, KEPT);
         }
         self.meter.follow(at, event, self.names.0);
         self.spans.event(at, event, self.names);

@@ -17,7 +17,7 @@ const AGE: u64 = 150 * SECOND;
 const WORTH: i64 = 5;
 /// Up to this many faults all become steps, and so do the odd I/Os if they fit beside them. Shrunk runs seldom have
 /// more.
-pub(super) const FAULTS_MAX: usize = 8;
+const FAULTS_MAX: usize = 8;
 /// Of more faults, this many become steps: those that explain most.
 const LIKELY_FAULTS: usize = 4;
 

@@ -39,6 +39,8 @@ pub struct Harm {
     pub has_asserted: bool,
     /// See [`RunReport::breaks_limits`].
     pub breaks_limits: bool,
+    /// How often each fault took effect, if it did.
+    pub fired: Vec<(&'static str, u64)>,
     /// What the run has tested.
     pub tested: Tested,
     /// Each single reset, kill and downtime, and the hosts that never joined.
@@ -74,6 +76,7 @@ pub fn harm(case: Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Harm> {
         restarts: restarts.map(|(from, to)| Wait::Over(to.micros_since(from))).collect(),
         has_asserted: matches!(outcome.verdict, Verdict::Asserted { .. }),
         breaks_limits,
+        fired: outcome.fired.iter().filter(|(_, times)| *times > 0).map(|(fault, times)| (fault.id(), times)).collect(),
         tested,
         details,
     })

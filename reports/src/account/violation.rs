@@ -9,9 +9,9 @@ use super::facts::{Fact, Kind, Role};
 use super::headlines::headline;
 use super::observer::RunRecord;
 use super::periods::{Outage, Overlap};
-use super::steps::{FAULTS_MAX, Focus, add_faults, causes};
+use super::steps::{Focus, add_faults, causes};
 use super::words::instant_of;
-use super::{Clock, Finding, Names, Phrase, Severity, Span, State, Subject, rule};
+use super::{Clock, Finding, Names, Phrase, Severity, Span, State, Subject, rule, way};
 use crate::outcome::OWN_FAILURE;
 use lease_core::printable::shown;
 use model::Instant;
@@ -117,7 +117,7 @@ pub(super) fn finding(
     draft.describe(violation);
     let mut finding = match failed_ballot {
         Some(failure) => draft.finish_with_ballot(failure, violation),
-        None => draft.finish(violation.property),
+        None => draft.finish(violation),
     };
     if let (Symptom::WrongDowntime, Some(Subject::Machine(vm))) = (violation.symptom, finding.subject) {
         finding.lead.extend(case.explain_window(usize::from(vm.0)));
@@ -205,7 +205,8 @@ impl Draft<'_> {
     }
 
     /// Puts the lead together, and chooses the steps.
-    fn finish(self, property: Property) -> Finding {
+    fn finish(self, violation: &Violation) -> Finding {
+        let (property, names, facts) = (violation.property, self.names, way::facts(self.record, violation, self.names));
         let Draft { mut finding, record, first, moment, restated, end, lead, harm, causes: chosen, .. } = self;
         finding.lead.insert(0, format!("{lead} {harm}").trim_end().to_owned());
         let at = moment.at;
@@ -214,17 +215,17 @@ impl Draft<'_> {
             let is_moment = |fact: &Fact| (fact.at, fact.host) == (at, moment.host) && Some(fact.kind) == restated;
             let has_own_step =
                 |fact: &Fact| is_moment(fact) || first.as_ref().is_some_and(|first| first.kind == fact.kind);
-            let others = record.facts.iter().filter(|fact| !has_own_step(fact)).cloned().collect::<Vec<_>>();
+            let others = facts.iter().filter(|fact| !has_own_step(fact)).cloned().collect::<Vec<_>>();
             let focus = Focus { at, hosts: &finding.hosts, subject: finding.subject, property: Some(property) };
             causes(&others, &focus, 4 - first.iter().chain(&end).count())
         });
         finding.steps.extend([moment].into_iter().chain(first).chain(end).chain(chosen));
-        add_faults(&mut finding, &record.facts, at, Some(property));
+        add_faults(&mut finding, &facts, at, Some(property));
+        way::complete(&mut finding, record, violation, names);
         finding
     }
 
-    /// Does what [`Draft::finish`] does, with the steps of a failed ballot. They tell the late writes that matter, so
-    /// no others are added. Of many faults, only those since the first of these steps count, unless a host has rejoined.
+    /// Does what [`Draft::finish`] does, with the steps of a failed ballot. They have only the faults on its way.
     fn finish_with_ballot(mut self, failure: &Failure<'_>, violation: &Violation) -> Finding {
         if let Some(wrong) = failure.wrong_version(violation.symptom) {
             self.lead = format!("At {}, version {}.", self.time(self.at), wrong.event);
@@ -234,17 +235,21 @@ impl Draft<'_> {
         let Draft { mut finding, record, first, moment, end, lead, harm, causes: chosen, .. } = self;
         finding.lead.splice(..0, [format!("{lead} {harm}").trim_end().to_owned(), failure.paragraph()]);
         let (at, steps) = (moment.at, failure.steps(&record.facts));
-        let mut since = steps.iter().map(|step| step.at).min().unwrap_or(at);
         if failure.spans_a_rejoin() {
-            since = Instant::START;
             let is_rejoin = |fact: &&Fact| fact.kind == Kind::Rejoined && fact.host == moment.host && fact.at <= at;
             finding.steps.extend(record.facts.iter().rfind(is_rejoin).cloned());
         }
         finding.steps.extend([moment].into_iter().chain(first).chain(end).chain(steps));
         finding.steps.extend(chosen.into_iter().flatten().filter(|fact| fact.kind != Kind::LateIo));
         let mut faults = record.facts.clone();
-        let are_few = faults.iter().filter(|fact| fact.role == Role::Fault && fact.at <= at).count() <= FAULTS_MAX;
-        faults.retain(|fact| (are_few || fact.at >= since) && fact.role != Role::OddIo);
+        faults.retain(|fact| fact.role != Role::OddIo && !failure.is_bystander(fact, record));
+        for step in failure.odd_io_steps(record, at) {
+            // A write has one moment of issue, which the step about its ballot may have, too.
+            match finding.steps.iter_mut().find(|known| known.order() == step.order()) {
+                Some(known) => known.detail = format!("{} {}", known.detail, step.sentences()).trim_start().to_owned(),
+                None => finding.steps.push(step),
+            }
+        }
         add_faults(&mut finding, &faults, at, Some(violation.property));
         finding
     }
@@ -547,7 +552,8 @@ fn in_plain_words(what: &str, names: Names<'_>, clock: Clock) -> String {
 }
 
 /// Terms of the protocol in descriptions, and the words of an account for them.
-const TERMS: [(&str, &str); 11] = [
+const TERMS: [(&str, &str); 12] = [
+    ("no other host that lived did so since that was asked at", "no live host has owned it since the request at"),
     (" leader record ", " owner record "),
     (" a leader ", " an owner record "),
     (" leader ", " owner record "),

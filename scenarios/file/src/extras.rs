@@ -25,9 +25,21 @@ pub struct Extras {
     pub mounts: ByIndex<Mount, DISKS_MAX>,
     /// The io_timeout of each lockspace that has its own, in seconds.
     pub io_timeouts: ByIndex<u8, LOCKSPACES_MAX>,
+    /// The keys of each event with `slow-io`, in the order of the script.
+    pub slow_periods: ByIndex<SlowPeriod, SLOW_PERIODS_MAX>,
 }
 
-/// A value that each storage or lockspace may have. `Extras` must be `Copy`, so it can have no vector.
+pub const SLOW_PERIODS_MAX: usize = 16;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct SlowPeriod {
+    /// In microseconds.
+    pub latency: Range,
+    /// `None`: all storages.
+    pub storage: Option<u8>,
+}
+
+/// A value that each storage, lockspace or event may have. `Extras` must be `Copy`, so it can have no vector.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ByIndex<T, const COUNT: usize>([Option<T>; COUNT]);
 
@@ -39,7 +51,7 @@ impl<T: Copy, const COUNT: usize> Default for ByIndex<T, COUNT> {
 
 impl<T: Copy, const COUNT: usize> ByIndex<T, COUNT> {
     pub fn get(&self, index: usize) -> Option<T> {
-        self.0[index]
+        *self.0.get(index)?
     }
 
     pub(crate) fn set(&mut self, index: usize, value: Option<T>) {

@@ -19,7 +19,7 @@ pub mod cluster;
 pub mod commands;
 pub mod durations;
 mod expecting;
-pub(crate) mod extras;
+pub mod extras;
 pub mod faults;
 pub mod forbidden;
 pub mod formula;

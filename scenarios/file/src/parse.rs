@@ -239,7 +239,11 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         lvm: &lvm,
     };
     let mut procedures = Vec::new();
-    let script = Cast::new(plans, geometry.sector(), beyond).read_script(reader, &mut procedures)?;
+    let script = Cast::new(plans, geometry.sector(), beyond).read_script(
+        reader,
+        &mut procedures,
+        &mut manager.settings.extras,
+    )?;
 
     // The frame of a run.
     let is_incident = reader.has("incident");

@@ -376,6 +376,8 @@ impl<'a> Reader<'a> {
         let at = value.span().start;
         match value.get_ref() {
             DeValue::String(text) => Ok(Some(Located { value: text.clone().into_owned(), at })),
+            // Its words are numbers.
+            DeValue::Integer(number) if key == "sector" => Ok(Some(Located { value: number.to_string(), at })),
             other => Err(self.error(at, key, "a text in quotes", describe_value(other))),
         }
     }

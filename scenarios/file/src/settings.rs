@@ -2,9 +2,10 @@
 //! so they are checked like the values of any file.
 //!
 //! A *setting* is a key of the hosts, the lockspaces, the volume groups or the machines' manager, or multipath's
-//! `no_path_retry`, a mount option of NFS, `reconnect`, or `outage_delay`.
+//! `no_path_retry`, a mount option of NFS, `reconnect`, `outage_delay`, or a latency or a fault.
 
 pub mod delay;
+mod faults;
 mod lvm;
 mod storage;
 mod times;
@@ -192,7 +193,9 @@ impl Scenario {
             if key == "io_timeout" {
                 self.keep_io_timeout_of_hosted_engine(&mut file);
             }
-            if storage::KEYS.contains(&key) {
+            if faults::is_key(key) {
+                faults::set(&mut file, key, value)?;
+            } else if storage::KEYS.contains(&key) {
                 storage::set(&mut file, key, value)?;
             } else if OF_HOSTS.contains(&key) {
                 // A key of a single host would override that of `[cluster]`.
@@ -205,7 +208,9 @@ impl Scenario {
             } else if key == retries::KEY && (purpose == Purpose::Verdict || !self.vms.is_empty()) {
                 set_retries(&mut file, text)?;
             } else if self.vms.is_empty() {
-                return Err(format!("expected one of {known} for a scenario without [[vm]], found {key:?}"));
+                return Err(format!(
+                    "expected latency, a fault or one of {known} for a scenario without [[vm]], found {key:?}"
+                ));
             } else {
                 table_mut(&mut file, "manager").insert(key.to_owned(), value);
             }
@@ -225,10 +230,10 @@ impl Scenario {
         let parse = |file: &Table| Scenario::parse(&self.name, &self.file, &format!("{}{file}", as_comment(&story)));
         let changed = parse(&file).map_err(|bad| match bad.kind {
             // An unknown key was taken for one of `[manager]`, so the error lists only the keys of that table.
-            MistakeKind::UnknownKey => {
+            MistakeKind::UnknownKey if !settings.0.iter().all(|(key, _)| faults::is_key(key)) => {
                 format!("none of {known}, no_path_retry, {}; {}", storage::KEYS.join(", "), bad.what)
             }
-            MistakeKind::Other => bad.what,
+            _ => bad.what,
         })?;
         if purpose == Purpose::Plain {
             return Ok(changed);

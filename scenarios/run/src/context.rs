@@ -19,6 +19,7 @@ use lease_core::numbers::Generation;
 use model::history::{Property, Violation};
 use model::setup::Host;
 use model::{Action, Due, Illegal, Instant, World};
+use scenario_file::extras::SlowPeriod;
 use scenario_file::faults::{Fired, PerFault, PlannedFault};
 use scenario_file::random::{RandomStream, Range};
 use scenario_file::scenario::{Anchor, Moment, Workload};
@@ -75,10 +76,20 @@ pub(crate) struct HostState {
     pub(crate) held: Vec<Entry>,
     /// Until when reads fail, and until when writes fail.
     pub(crate) refused_until: [Instant; 2],
+    pub(crate) slow: Vec<Slowness>,
     /// The pause before the daemon starts again, in microseconds, if it was told to shut down.
     pub(crate) returns_after: Option<u64>,
     /// The lockspaces, each with its generation, in which the wait of `waits_until_listed` is over.
     pub(crate) listed: Vec<(Name, Generation)>,
+}
+
+/// A period in which an event has made the storage slow for a host.
+#[derive(Clone, Copy)]
+pub(crate) struct Slowness {
+    pub(crate) period: SlowPeriod,
+    pub(crate) until: Instant,
+    /// The index of its event in the script.
+    pub(crate) event: u16,
 }
 
 impl HostState {
@@ -93,6 +104,7 @@ impl HostState {
             parked: Vec::new(),
             held: Vec::new(),
             refused_until: [Instant::START; 2],
+            slow: Vec::new(),
             returns_after: None,
             listed: Vec::new(),
         }

@@ -8,6 +8,7 @@ use crate::case::Case;
 use crate::context::{Actors, Context, Phase};
 use crate::guided::tactic::Strike;
 use crate::queue::Entry;
+use crate::slow_periods;
 use crate::steps::QueuedStep;
 use lease_core::api::DiskId;
 use lease_core::format::SectorKind;
@@ -162,7 +163,9 @@ pub(crate) fn on_io_issued(
             note_fault(cx, disk, io, &steps);
         }
         None => {
-            let steps = healthy_steps(cx, write);
+            let latency = slow_periods::latency(cx, host, disk);
+            let answer = cx.dice.latency.within(latency);
+            let steps = steps_within(cx, write, answer, answer);
             plan_io(cx, host, disk, io, write, false, steps.as_slice());
         }
     }
@@ -238,13 +241,6 @@ fn plan_io(
 /// Draws how long an I/O without a fault takes, in microseconds.
 fn draw_latency(cx: &mut Context<'_, impl HasIos>) -> u64 {
     cx.dice.latency.within(cx.case.scenario.latency)
-}
-
-/// Draws the steps of an I/O without a fault.
-#[inline(always)]
-fn healthy_steps(cx: &mut Context<'_, impl HasIos>, write: bool) -> Steps {
-    let answer = draw_latency(cx);
-    steps_within(cx, write, answer, answer)
 }
 
 /// Returns the steps of an I/O that takes effect at a random time, at most `effect` from now, and is answered after

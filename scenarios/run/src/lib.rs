@@ -48,6 +48,7 @@ pub mod report;
 pub mod request;
 pub(crate) mod script;
 pub mod simulate;
+mod slow_periods;
 pub(crate) mod steering;
 pub(crate) mod steps;
 pub(crate) mod tape;

@@ -44,6 +44,7 @@ pub(crate) fn heal(cx: &mut Simulation<'_>) {
     injection::undo_everything(cx);
     for host in &mut cx.hosts {
         host.refused_until = [Instant::START; 2];
+        host.slow.clear();
     }
     absence::keep_one_host_down(cx);
     io_outcomes::finish_ios_soon(cx);

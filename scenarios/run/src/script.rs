@@ -7,7 +7,7 @@ use crate::context::Phase;
 use crate::io_outcomes::Rule;
 use crate::management::operator;
 use crate::queue::Entry;
-use crate::{disturbances, formatting, hosts, injection, lvm};
+use crate::{disturbances, formatting, hosts, injection, lvm, slow_periods};
 use lease_core::api::{DiskId, Request};
 use lease_core::format::Name;
 use model::action::Part;
@@ -114,7 +114,7 @@ fn run_and_count(cx: &mut Simulation<'_>, index: u16, host: Host) -> Result<(), 
         cx.run_sink.exposure.note_event(index, hits_holder);
     }
     // The outcome of an I/O waits for its I/O, and is counted then.
-    if matches!(event.command, Command::Io { .. }) {
+    if matches!(event.command, Command::Io { .. } | Command::Fault(Fault::SlowIo)) {
         return result;
     }
     if let (Ok(()), Some(fault)) = (&result, event.command.fault()) {
@@ -251,6 +251,10 @@ fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: H
         Command::Garbage(number) => cx.act(Action::Garble { host, process: Process(*number) }),
         Command::Refuse { write } => injection::fail_ios(cx, host, *write, lasts),
         Command::Init(resource) => formatting::initialise(cx, ResourceIx(*resource)),
+        Command::Fault(Fault::SlowIo) => {
+            slow_periods::begin(cx, host, index, lasts);
+            Ok(())
+        }
         Command::Fault(fault) => {
             let usual_length = cx.dice.script.within(fault.usual_length());
             if lasts.is_none() {

@@ -14,7 +14,7 @@
 use crate::actors::{AllActors, Simulation};
 use crate::case::Case;
 use crate::clients::{admins, processes};
-use crate::context::Context;
+use crate::context::{Context, RandomStreams};
 use crate::disk_effects::fault_without_effect;
 use crate::guided::situation::Situation;
 use crate::machines::schedule;
@@ -99,6 +99,22 @@ impl<'a> Simulation<'a> {
         let mut copy = self.clone();
         copy.add_branch(branch);
         copy
+    }
+
+    /// Returns a copy that makes other random choices from here on, or the same ones for zero. What was drawn already,
+    /// such as the end of a slow write, stays.
+    pub fn reshuffled(&self, noise: u32) -> Simulation<'a> {
+        let mut copy = self.clone();
+        if noise != 0 {
+            copy.dice = RandomStreams::new(Branch { after: self.actions, tactic: 0, noise }.seed());
+            copy.actors.branches.iter_mut().for_each(|branch| branch.noise ^= noise);
+        }
+        copy
+    }
+
+    /// Returns the hash of the events so far.
+    pub fn digest(&self) -> u64 {
+        self.run_sink.digest.value()
     }
 
     /// Whether the run goes on only because a copy has shown what it will meet.

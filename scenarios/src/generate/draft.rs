@@ -100,7 +100,7 @@ impl Draft {
                 self.0[index].keys = self.add_tables_of(table, &format!("{path}{key}."), text);
             };
             match value.get_ref() {
-                DeValue::Table(table) if path.is_empty() || !written.starts_with('{') => {
+                DeValue::Table(table) if matches!(path, "" | "faults.") || !written.starts_with('{') => {
                     add(format!("[{path}{key}]"), table);
                 }
                 DeValue::Array(items) if items.iter().any(|item| item.get_ref().is_table()) => {

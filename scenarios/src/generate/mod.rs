@@ -32,6 +32,7 @@ mod records;
 mod requests;
 mod sanlock5;
 pub(crate) mod shrink;
+pub(crate) mod smaller;
 mod vms;
 mod workload;
 

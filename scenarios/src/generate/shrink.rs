@@ -211,6 +211,7 @@ impl Shrinker<'_> {
         let outcome = self.run(&case);
         // If a replay needs the seed, nothing else makes its trace shorter.
         let is_found = is_same_failure(&outcome.verdict, &self.outcome.verdict)
+            && outcome.passed.iter().all(|rule| self.outcome.passed.contains(rule))
             && (outcome.actions <= self.actions_max || !needs_seed(&outcome.verdict))
             && (!self.blames_engine || self.hardened_holds(&case));
         if is_found {

@@ -2,7 +2,8 @@
 //!
 //! A replay alone cannot tell. An engine that was changed may wake at other times or issue other I/Os. The choices of
 //! the trace then no longer fit, and the replay holds although the bug is still there. So the choices are also adapted
-//! to the engine ([`transfer_to`]), and the seed of the trace is simulated again.
+//! to the engine ([`transfer_to`], [`mended`]), and the seed of the trace is simulated again. At last its scenario is
+//! searched: by continuations of that seed, and by other seeds. The caller searches a world.
 //!
 //! The violation of an audit depends on the seed, and any change may lead that seed another way. So if it no longer
 //! shows the violation, a guided search looks for it in the scenario of the trace.
@@ -10,21 +11,29 @@
 use crate::study::campaign::Campaign;
 use crate::study::confirm::{Conclusion, confirm};
 use crate::study::guided::run_expedition;
+use crate::trace::mend::mended;
 use crate::trace::record::record_while;
-use crate::trace::replay::replay_and_record;
+use crate::trace::replay::{replay, replay_and_record};
 use crate::trace::transfer::transfer_to;
-use crate::trace::{Claim, Origin, Replay, Trace};
+use crate::trace::{Claim, Line, Origin, Replay, Trace};
 use model::external::External;
 use model::history::Property;
 use scenario_file::profile::ProfileName;
+use scenario_file::random::RandomStream;
+use scenario_file::route::Branch;
 use scenario_file::scenario::Scenario;
 use scenario_run::case::Case;
 use scenario_run::outcome::needs_seed;
+use scenario_run::request::{RunRequest, SLICE};
 use scenario_run::simulate::Verdict;
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 /// For how many seeds of a real sanlock [`confirm`] searches if the run of the trace does not show the violation.
 const SEEDS: u64 = 5;
+/// The search in the scenario of an outdated trace ends after so many runs or actions, which take a few seconds.
+const SEARCHED_RUNS: u64 = 1_000;
+const SEARCHED_ACTIONS: u64 = 1_500_000;
 
 /// The engine with which a trace is repeated.
 #[derive(Clone, Debug)]
@@ -42,27 +51,141 @@ pub enum EngineUnderTest {
 /// returns the run that comes closest to the trace. Violations of other properties are ignored, unless the trace states
 /// that all hold. `go_on` can stop the search, whose result then proves nothing if it holds.
 pub fn retest(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool) -> Trace {
-    let (mut run, origin) = find_run(trace, engine, go_on);
-    run.origin = if run.digest == trace.digest { Origin::Recorded } else { origin };
-    run
+    Retest::of(trace, engine, go_on).run
 }
 
-fn find_run(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool) -> (Trace, Origin) {
+/// The result of [`retest`], with what was needed to reach it.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Retest {
+    pub run: Trace,
+    /// Whether the trace was recorded with this profile, and its steps no longer fit the engine.
+    pub is_outdated: bool,
+    /// The first violation that a search has found, and that is not that of the trace.
+    pub other: Option<(u64, Verdict)>,
+}
+
+impl Retest {
+    pub fn of(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool) -> Retest {
+        let mut is_outdated = false;
+        let (mut run, origin) = find_run(trace, engine, &mut is_outdated, go_on);
+        run.origin = if run.digest == trace.digest { Origin::Recorded } else { origin };
+        let mut retest = Retest { run, is_outdated, other: None };
+        // In a trace that needs its seed, an earlier harm of another kind would hide the recorded one in every run.
+        if is_outdated && trace.verdict != Claim::Holds && trace.replay == Replay::ByActions {
+            let case = retest.run.case();
+            let verdict = replay(&retest.run, &case, &mut ()).verdict;
+            if matches!(verdict, Verdict::Violated(_)) && !is_failure_of(trace, &verdict) {
+                (retest.other, retest.run) = (Some((case.seed, verdict)), Trace::head(&case, &Verdict::Holds, 0, 0));
+            }
+        }
+        if retest.is_open(trace) && trace.scenario.check.is_none() {
+            retest.search_scenario(trace, go_on);
+        }
+        retest
+    }
+
+    /// Whether only a search can tell if the engine still has the failure of `trace`.
+    pub fn is_open(&self, trace: &Trace) -> bool {
+        self.is_outdated && self.run.verdict == Claim::Holds && trace.verdict != Claim::Holds
+    }
+
+    /// Takes a run that a search has found as the result, if it has the failure of `trace`.
+    pub fn consider(&mut self, trace: &Trace, mut found: Trace) {
+        let verdict = replay(&found, &found.case(), &mut ()).verdict;
+        if is_failure_of(trace, &verdict) {
+            found.origin = Origin::Searched;
+            self.run = found;
+        } else if !verdict.holds() {
+            self.other.get_or_insert((found.seed, verdict));
+        }
+    }
+
+    /// Every other run has the hosts and the faults of the trace's seed, and leaves its course at some action. The others
+    /// are plain seeds, and then a guided search follows.
+    fn search_scenario(&mut self, trace: &Trace, go_on: &dyn Fn() -> bool) {
+        let head = self.run.clone();
+        let (own, mut actions) = (head.case(), 0);
+        let mut dice = RandomStream::new(trace.seed, "retest");
+        for number in 0..SEARCHED_RUNS {
+            let mut case = own.clone();
+            if number % 2 == 0 {
+                let after = dice.below(trace.actions + 1);
+                let branches = Branch::all_of_mut(&mut case.route);
+                branches.insert(
+                    branches.partition_point(|it| it.after <= after),
+                    Branch { after, tactic: 0, noise: dice.bits32() },
+                );
+            } else {
+                let plain = Case::new(own.scenario, own.profile, number / 2).with(own.mutant);
+                case = Case { wanted: own.wanted, limits: own.limits, ..plain };
+            }
+            let has_time = |_| {
+                actions += SLICE;
+                actions < SEARCHED_ACTIONS && go_on()
+            };
+            let Some(verdict) = RunRequest::of(&case).go_on(has_time).verdict() else { break };
+            if is_failure_of(trace, &verdict) {
+                return self.consider(trace, record_while(&case, &mut (), go_on).1);
+            } else if !verdict.holds() && case.route.is_plain() {
+                self.other.get_or_insert((case.seed, verdict));
+            }
+        }
+        if let Some((case, _)) = search_guided(&own, go_on).filter(|(_, verdict)| is_failure_of(trace, verdict)) {
+            self.consider(trace, record_while(&case, &mut (), go_on).1);
+        }
+    }
+}
+
+/// Whether a verdict has the rule and the symptom of a trace. No format stores the symptom, but each has the sentence about
+/// it in a note. So the two sentences must share most of their plain words. Without that note, the rule decides.
+fn is_failure_of(trace: &Trace, verdict: &Verdict) -> bool {
+    let plain_words = |text: &str| {
+        let words =
+            text.split([' ', ',', ':']).filter(|word| word.len() > 1 && word.bytes().all(|it| it.is_ascii_lowercase()));
+        words.map(str::to_owned).collect::<BTreeSet<_>>()
+    };
+    // Two owners on one host and on two have the same words.
+    let hosts_in =
+        |text: &str| trace.scenario.hosts.iter().filter(|host| text.contains(&format!(" {} ", host.label))).count();
+    let states_violation =
+        |line: &&Line| matches!(line, Line::Note(note) if note.trim_start().starts_with("# violated I-"));
+    let has_same_words = match trace.lines.iter().rfind(states_violation) {
+        Some(Line::Note(note)) => {
+            let (old, new) = (plain_words(note), plain_words(&verdict.to_string()));
+            2 * old.intersection(&new).count() > old.len().min(new.len())
+                && (trace.verdict != Claim::Violated(Property::Exclusion)
+                    || hosts_in(note) == hosts_in(&verdict.to_string()))
+        }
+        _ => true,
+    };
+    Claim::of(verdict) == trace.verdict && has_same_words
+}
+
+fn find_run(
+    trace: &Trace,
+    engine: &EngineUnderTest,
+    is_outdated: &mut bool,
+    go_on: &dyn Fn() -> bool,
+) -> (Trace, Origin) {
     let (profile, mutant, external) = match engine {
         EngineUnderTest::Recorded => (trace.profile, trace.mutant, trace.scenario.external.clone()),
         EngineUnderTest::Profile(profile) => (*profile, None, None),
         EngineUnderTest::Real(real) => (trace.sanlock_profile(), None, Some(real.clone())),
     };
     let is_same_kind = profile == trace.profile && external.is_some() == trace.scenario.external.is_some();
-    let wanted = if let Claim::Violated(property) = trace.verdict { Some(property) } else { trace.wanted };
+    let wanted = trace.property_under_test();
     let scenario = Scenario { external, ..trace.scenario.clone() }.with_leases_of(trace.profile);
     let case = Case::new(&scenario, profile, trace.seed).with(mutant);
     let case = Case { wanted, limits: trace.limits, route: trace.route.clone(), ..case };
     let record = |case: &Case<'_>| record_while(case, &mut (), go_on).1;
     if trace.replay != Replay::ByActions {
         let run = record(&case);
-        let found = (run.verdict == Claim::Holds).then(|| search_for_audit(&case, go_on)).flatten();
-        return found.map_or((run, Origin::OwnSeed), |case| (record(&case), Origin::Searched));
+        *is_outdated =
+            is_same_kind && scenario.external.is_none() && trace.replay == Replay::BySeed && run.digest != trace.digest;
+        let found = (run.verdict == Claim::Holds && !*is_outdated).then(|| search_guided(&case, go_on)).flatten();
+        let found = found.filter(|(_, verdict)| needs_seed(verdict));
+        return found.map_or((run, Origin::OwnSeed), |(case, _)| (record(&case), Origin::Searched));
     }
 
     // A replay counts only if all choices fit. Otherwise I/Os hang, which could itself cause a violation.
@@ -75,6 +198,8 @@ fn find_run(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool) -
         if fits && (!replayed.verdict.holds() || trace.verdict == Claim::Holds) {
             return (run, Origin::Recorded);
         }
+        // Steps that are all legal can still meet other I/Os than before.
+        *is_outdated = scenario.external.is_none() && (!fits || run.digest != trace.digest);
     }
     // Recorded clients and managers do not react to other answers, so a deadline that they miss proves nothing. And the
     // choices of a run with machines contain what their agents do, which depends on the profile.
@@ -82,6 +207,12 @@ fn find_run(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool) -
     let has_other_agents = profile != trace.profile && !scenario.vms.is_empty();
     if (is_about_deadline || has_other_agents) && scenario.external.is_none() && scenario.check.is_none() {
         return (record(&case), Origin::OwnSeed);
+    }
+    if *is_outdated && trace.verdict != Claim::Holds && !is_about_deadline {
+        let run = mended(trace, &case);
+        if is_failure_of(trace, &replay(&run, &case, &mut ()).verdict) {
+            return (run, Origin::Adapted);
+        }
     }
     // A run of the engine gets several attempts with real programs, whose timing differs more.
     let (adapted, origin) = match (&scenario.external, &trace.scenario.external) {
@@ -103,8 +234,8 @@ fn find_run(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool) -
 }
 
 /// Makes one expedition of a guided search with the scenario and the engine of a case. Returns the case of the first run
-/// that fails, if an audit has found that or the simulator has failed.
-fn search_for_audit<'a>(case: &Case<'a>, go_on: &dyn Fn() -> bool) -> Option<Case<'a>> {
+/// that fails, with its verdict.
+fn search_guided<'a>(case: &Case<'a>, go_on: &dyn Fn() -> bool) -> Option<(Case<'a>, Verdict)> {
     let Case { scenario, profile, mutant, wanted, limits, .. } = *case;
     let prepare = |other: &mut Case<'_>| {
         other.mutate(mutant);
@@ -113,6 +244,6 @@ fn search_for_audit<'a>(case: &Case<'a>, go_on: &dyn Fn() -> bool) -> Option<Cas
     let campaign =
         Campaign { scenario, profile, seeds: 0..1, jobs: 1, stop_at_violation: true, prepare: Some(&prepare) };
     let found = run_expedition(&campaign, 0, &|_| Cow::Borrowed(scenario), &mut Default::default(), &|_, _| go_on());
-    let route = found.guidance.filter(|_| needs_seed(&found.verdict))?.route;
-    Some(Case { route, ..campaign.case(scenario, found.seed) })
+    let route = found.guidance.filter(|_| !found.verdict.holds())?.route;
+    Some((Case { route, ..campaign.case(scenario, found.seed) }, found.verdict))
 }

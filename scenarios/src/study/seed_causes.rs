@@ -1,10 +1,8 @@
 //! The simulated seeds of a scenario as evidence for the [root-cause analysis](super::root_causes).
 //!
-//! The analysis finds a fix only by trying. It shrinks the run and replays it with each behaviour. If the violation
-//! remains, the behaviour fixes nothing. Of the other behaviours, it takes the one with which the fewest of the
-//! following seeds violate the same invariant. The seeds are needed because a behaviour may only have moved an I/O, and
-//! with it everything that followed. Such luck does not hold in all seeds. In the end, the analysis leaves out each
-//! behaviour alone. If no seed shows a violation then, the behaviour fixes nothing.
+//! [The search for causes](crate::trace::cause) says which behaviour fixes a violation. If it proves none, the analysis goes on
+//! with a smallest set that prevents the shrunk run. In the end, it leaves out the behaviours of each cause alone. If no
+//! seed shows a violation then, they fix nothing.
 //!
 //! The analysis never reads a clock. It calls `go_on` before each seed of a campaign and before each candidate of a
 //! shrinking.
@@ -12,23 +10,19 @@
 use crate::study::campaign::{Campaign, Summary};
 use crate::study::request::Study;
 use crate::study::root_causes::{Evidence, Fix, Names, Round, analyse, minimal_fixing_set};
+use crate::trace::Trace;
+use crate::trace::cause::{Changed, Effect, Effort, Flaw, FlawSearch};
 use crate::trace::record::record;
-use crate::trace::replay::replay;
-use crate::trace::shrink::shrink;
-use crate::trace::{Claim, Trace};
-use model::history::Property;
+use crate::trace::shrink::shrink_events;
 use scenario_file::behaviours::Behaviours;
 use scenario_file::profile::ProfileName;
 use scenario_file::scenario::Scenario;
 use scenario_run::case::Case;
 use scenario_run::panics::all_quietly;
-use scenario_run::request::RunRequest;
-use scenario_run::simulate::Outcome;
+use scenario_run::simulate::{Outcome, Verdict};
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-/// How many seeds are run to compare the behaviours that may fix a violation.
-const COMPARED: u64 = 120;
 /// The limit of candidates for one shrinking. It is enough for a small run.
 const TRIED: u64 = 4_000;
 
@@ -118,7 +112,7 @@ impl Evidence for CauseSearch<'_> {
         candidates: [Names<'_>; 2],
     ) -> Result<Option<Fix<Self>>, String> {
         let Some(found) = result.violations.first() else { return Ok(None) };
-        let cause = self.find_cause(&self.scenario_with(enabled_behaviours)?, found, enabled_behaviours, candidates)?;
+        let cause = self.find_cause(&self.scenario_with(enabled_behaviours)?, found, candidates)?;
         // A search that was stopped has not shown that there is no fix.
         if cause.closed_by.is_empty() && !(self.bounds.go_on)() {
             return Ok(None);
@@ -171,12 +165,11 @@ impl CauseSearch<'_> {
     }
 
     /// Shrinks the violating run `found`, and finds the behaviours that fix it: among the preferred ones in `first`,
-    /// then among `last`, then among both.
+    /// then among `last`.
     fn find_cause(
         &self,
         scenario: &Scenario,
         found: &Outcome,
-        enabled_behaviours: Names<'_>,
         [first, last]: [Names<'_>; 2],
     ) -> Result<SeedCause, String> {
         let (_, trace) = record(&Case::new(scenario, self.scenario.sanlock_profile(), found.seed));
@@ -186,88 +179,31 @@ impl CauseSearch<'_> {
             tried < TRIED && (self.bounds.go_on)()
         };
         // A run that cannot be shrunk stays as it is.
-        let trace = shrink(&trace, &mut go_on).map_or(trace, |shrunk| shrunk.trace);
+        let small = shrink_events(&trace, &mut go_on).map_or_else(|_| trace.clone(), |shrunk| shrunk.trace);
         let mut closed_by = Vec::new();
-        // In each group, a single behaviour is preferred to a combination.
-        for left in [first, last] {
+        if let Verdict::Violated(violation) = &found.verdict {
+            let effort = Effort::long(self.bounds.go_on);
+            let needed = FlawSearch::new(&trace, violation, effort).blame().flaws;
+            let is_needed = |name: &&'static str| needed.contains(&Flaw::Behaviour(name));
+            closed_by.extend([first, last].concat().into_iter().find(is_needed));
+            let search = FlawSearch::new(&small, violation, effort);
+            let prevents = |set: Names<'_>| {
+                let flaws = set.iter().copied().map(Flaw::Behaviour).collect::<Vec<_>>();
+                Ok((search.effect_of(&Changed::by_fixing(&flaws, &small)) == Some(Effect::Gone)).then_some(()))
+            };
             if closed_by.is_empty() {
-                closed_by.extend(self.best_single_fix(&trace, found, enabled_behaviours, left)?);
+                closed_by =
+                    minimal_fixing_set(&[first, last].concat(), prevents)?.map_or_else(Vec::new, |(set, ())| set);
             }
-            if closed_by.is_empty() {
-                closed_by = self.combined_fix(&trace, enabled_behaviours, left)?;
-            }
-        }
-        if closed_by.is_empty() {
-            closed_by = self.combined_fix(&trace, enabled_behaviours, &[first, last].concat())?;
         }
         Ok(SeedCause {
             property: found.verdict.property().expect("only violations are kept"),
             seed: found.seed,
             what: found.verdict.to_string(),
-            trace: Box::new(trace),
+            trace: Box::new(small),
             closed_by,
             without: BTreeMap::new(),
         })
-    }
-
-    /// Tries each behaviour in `left` in addition to the enabled ones. Of those that fix the trace, returns the one
-    /// with which the fewest seeds from `found` on violate the invariant that `found` violates. `None`: no single
-    /// behaviour fixes the trace.
-    fn best_single_fix(
-        &self,
-        trace: &Trace,
-        found: &Outcome,
-        enabled_behaviours: Names<'_>,
-        left: Names<'_>,
-    ) -> Result<Option<&'static str>, String> {
-        let mut best: Option<((u64, u64), &'static str)> = None;
-        for name in left {
-            let with_this_one = [enabled_behaviours, &[*name]].concat();
-            if self.still_violates(trace, &with_this_one)? {
-                continue;
-            }
-            let seeds = found.seed..self.seeds.end.min(found.seed + COMPARED);
-            let violated = self
-                .run_seeds(&self.scenario_with(&with_this_one)?, self.scenario.sanlock_profile(), seeds, false)
-                .violating;
-            let same_violations =
-                found.verdict.property().and_then(|property| violated.get(property)).copied().unwrap_or(0);
-            // Between equals, the behaviour with fewer violations of any kind wins.
-            let cost = (same_violations, sum(&violated));
-            if best.is_none_or(|(least, _)| cost < least) {
-                best = Some((cost, name));
-            }
-        }
-        Ok(best.map(|(_, name)| name))
-    }
-
-    /// Returns a set of behaviours from `left` that together, and in addition to the enabled ones, fix the trace. Empty
-    /// if not even all of `left` fix it.
-    fn combined_fix(
-        &self,
-        trace: &Trace,
-        enabled_behaviours: Names<'_>,
-        left: Names<'_>,
-    ) -> Result<Vec<&'static str>, String> {
-        let fixes =
-            |set: Names<'_>| Ok((!self.still_violates(trace, &[enabled_behaviours, set].concat())?).then_some(()));
-        Ok(minimal_fixing_set(left, fixes)?.map_or_else(Vec::new, |(set, ())| set))
-    }
-
-    /// Returns whether the trace still ends with its own verdict when it is replayed with these behaviours. If the
-    /// violation is a missed deadline, a replay cannot answer this, because the trace itself states that nothing
-    /// happened in time. Then the seed is run again. Once the caller has stopped the analysis, nothing counts as a fix.
-    fn still_violates(&self, trace: &Trace, enabled_behaviours: &[&str]) -> Result<bool, String> {
-        if !(self.bounds.go_on)() {
-            return Ok(true);
-        }
-        let trace = trace.with_scenario(self.scenario_with(enabled_behaviours)?);
-        if trace.verdict == Claim::Violated(Property::Progress) {
-            let outcome = RunRequest::of(&Case::new(&trace.scenario, trace.profile, trace.seed)).run().outcome;
-            return Ok(Claim::of(&outcome.verdict) == trace.verdict);
-        }
-        let replayed = replay(&trace, &trace.case(), &mut ());
-        Ok(Claim::of(&replayed.verdict) == trace.verdict)
     }
 
     /// Returns the scenario with these behaviours added to 3.8.5.

@@ -40,6 +40,8 @@
 
 pub(crate) mod aftermath;
 pub(crate) mod bisect;
+pub mod cause;
+pub(crate) mod mend;
 pub(crate) mod read;
 pub(crate) mod record;
 pub(crate) mod rename;
@@ -140,7 +142,7 @@ pub enum Line {
 }
 
 impl Line {
-    fn is_blank(&self) -> bool {
+    pub(crate) fn is_blank(&self) -> bool {
         matches!(self, Line::Note(text) if text.trim().is_empty())
     }
 
@@ -214,6 +216,11 @@ impl Trace {
         self.origin
     }
 
+    /// Returns the property whose violation alone counts when the run is repeated with a change.
+    pub(crate) fn property_under_test(&self) -> Option<Property> {
+        if let Claim::Violated(property) = self.verdict { Some(property) } else { self.wanted }
+    }
+
     /// Returns the case of the trace: the settings from which a replay builds the world before the first action.
     pub fn case(&self) -> Case<'_> {
         let mut case = Case::new(&self.scenario, self.profile, self.seed).with(self.mutant);
@@ -221,12 +228,6 @@ impl Trace {
         case.wanted = self.wanted;
         case.route.clone_from(&self.route);
         case
-    }
-
-    /// Returns a copy of the trace with `scenario` in place of its own. `scenario` may differ only in its behaviours
-    /// (the switches between sanlock 3.8.5 and the hardened engine), so that the choices still fit.
-    pub(crate) fn with_scenario(&self, scenario: Scenario) -> Trace {
-        Trace { scenario, ..self.clone() }
     }
 
     /// Returns the lines that bind a replay, which must repeat them: choices and marks, without notes.

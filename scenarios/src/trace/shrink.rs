@@ -11,7 +11,7 @@
 //! A run is smaller if it has fewer actions. Between equals, the one with fewer unusual choices is smaller, then the
 //! one that ends earlier, then the one with rounder numbers. The search only accepts smaller runs, so it ends.
 //!
-//! Two violations are the same if they have the same symptom, hosts and subject. The result has no cause that
+//! Two violations are the same if they have the same symptom, hosts and subject. The result breaks no further rule. It has no cause that
 //! the original lacks, such as an I/O that hangs without the outage that made it hang ([`causes`]). Of LVM, it has only
 //! whole commands ([`lvm`]).
 //!
@@ -20,17 +20,21 @@
 //! counts if nothing is broken that worked in the original run, and if no client was busy for long enough. If a
 //! deadline was missed, all commands from the healing on must stay.
 //!
+//! A long race falls apart when steps are removed. For such a run, [`races`] makes the scenario smaller, and searches again.
+//!
 //! If only the simulator finds the violation, as its audits do, no walk can tell whether a candidate has it. Then the
 //! scenario is shrunk instead ([`crate::generate::shrink`]), and the result is the trace of its run.
 //!
-//! The search uses no random numbers and no clock. The same trace gives the same result, unless the caller stops the
+//! The search uses no clock, and only fixed seeds. The same trace gives the same result, unless the caller stops the
 //! search.
 
 mod causes;
 mod lvm;
+mod races;
 mod walk;
 
 use crate::generate::shrink::shrink_scenario;
+use crate::trace::cause::{Changed, Flaw};
 use crate::trace::record::record;
 use crate::trace::replay::{replay, replay_and_record};
 use crate::trace::{Claim, Line, Replay, Trace};
@@ -88,6 +92,21 @@ pub enum NotShrinkable {
 ///
 /// If the trace states no violation, or if its replay has another result.
 pub fn shrink(trace: &Trace, go_on: &mut dyn FnMut() -> bool) -> Result<Shrunk, NotShrinkable> {
+    if races::may_be_race(trace) { races::shrink(trace, go_on) } else { shrink_events(trace, go_on) }
+}
+
+/// Shrinks a trace without a search for another run.
+pub(crate) fn shrink_events(trace: &Trace, go_on: &mut dyn FnMut() -> bool) -> Result<Shrunk, NotShrinkable> {
+    shrink_keeping(trace, &[], u64::MAX, go_on)
+}
+
+/// Shrinks a trace to one that still needs each of these flaws. Gives up if that is not short after so many `actions`.
+fn shrink_keeping(
+    trace: &Trace,
+    flaws: &[Flaw],
+    actions: u64,
+    go_on: &mut dyn FnMut() -> bool,
+) -> Result<Shrunk, NotShrinkable> {
     if trace.verdict == Claim::Holds {
         return Err(NotShrinkable::Holds);
     }
@@ -98,7 +117,11 @@ pub fn shrink(trace: &Trace, go_on: &mut dyn FnMut() -> bool) -> Result<Shrunk, 
         return shrink_by_seed(trace, go_on);
     }
     let (actions_before, ended_before) = (walked.actions, walked.ended);
+    let fixes = flaws.iter().map(|flaw| Changed::by_fixing(&[*flaw], trace)).collect::<Vec<_>>();
     let mut search = Search::new(&case, walked, go_on);
+    search.cures = fixes.iter().map(|fix| fix.case(trace)).collect();
+    search.cures.retain(|cure| along_lines(&lines, cure).claim() != trace.verdict);
+    search.actions_left = actions;
     search.run();
     let Search { best, tried, stopped, .. } = search;
 
@@ -192,6 +215,12 @@ struct Search<'a> {
     /// The settings from which each candidate's world is built.
     case: &'a Case<'a>,
     original: Verdict,
+    /// The rules that the original run breaks. A candidate may break no others.
+    broken: BTreeSet<Property>,
+    /// The same case with fixes, each of which must prevent the violation of a candidate.
+    cures: Vec<Case<'a>>,
+    /// The work after which the search gives up unless the best run is short.
+    actions_left: u64,
     detected_at: DetectionPoint,
     /// The causes of the original run. A candidate may have no others.
     allowed: Causes,
@@ -252,6 +281,9 @@ impl<'a> Search<'a> {
         Search {
             case,
             original,
+            broken: best.walked.broken.clone(),
+            cures: Vec::new(),
+            actions_left: u64::MAX,
             detected_at,
             allowed,
             required,
@@ -313,7 +345,9 @@ impl<'a> Search<'a> {
     /// Asks the caller whether to continue, and if so, counts the candidate and returns true. After the first refusal,
     /// always returns false.
     fn may_continue(&mut self) -> bool {
-        self.stopped = self.stopped || !(self.go_on)();
+        self.actions_left = self.actions_left.saturating_sub(self.best.size.actions);
+        let gives_up = self.actions_left == 0 && self.best.size.actions > races::SHORT;
+        self.stopped = self.stopped || gives_up || !(self.go_on)();
         self.tried += u64::from(!self.stopped);
         !self.stopped
     }
@@ -326,6 +360,10 @@ impl<'a> Search<'a> {
         }
         let found = Candidate::new(pruned(plan, &walked, !self.case.setup.lvm.is_empty()), walked);
         if must_be_smaller && found.size >= self.best.size {
+            return false;
+        }
+        let lines = found.walked.lines.iter().collect::<Vec<_>>();
+        if self.cures.iter().any(|cure| along_lines(&lines, cure).claim() == found.walked.claim()) {
             return false;
         }
         self.best = found;
@@ -344,6 +382,7 @@ impl<'a> Search<'a> {
             _ => false,
         };
         is_same
+            && walked.broken.is_subset(&self.broken)
             && self.is_detected_alike(walked)
             && walked.causes.are_among(&self.allowed)
             && self.required.are_among(&walked.causes)

@@ -54,7 +54,7 @@ pub fn transfer(trace: &Trace, to: Option<External>) -> Trace {
 /// scenario and the seed of `trace`. No further attempt begins once `go_on` has returned false.
 pub(crate) fn transfer_to(trace: &Trace, mut moved: Trace, go_on: &dyn Fn() -> bool) -> Trace {
     // Only the violation of the original may end the new run.
-    moved.wanted = if let Claim::Violated(property) = trace.verdict { Some(property) } else { trace.wanted };
+    moved.wanted = trace.property_under_test();
     if trace.replay == Replay::BySeed {
         return record_while(&moved.case(), &mut (), go_on).1;
     }

@@ -130,6 +130,9 @@ fn first_step(worst: &GateCheck<'_>) -> &'static str {
         "Let leaselab search for another run that shows the known problem."
     } else if judged.has_own_failure() || judged.unrepeatable.is_some() && judged.sanlock.is_none() {
         "This is a bug of leaselab. Please report it, with the command after \"Again:\"."
+    } else if !worst.warnings.is_empty() && judged.property.is_some() {
+        "The engine still has a failure like the recorded one, perhaps from another flaw. This test fails until it has \
+         none. The command after \"Again:\" repeats only this part of the test."
     } else if worst.retested.is_some() && judged.property.is_some() {
         "The recorded run still fails, and this test fails with it until its cause is fixed. The command after \
          \"Again:\" tests only that run."

@@ -14,7 +14,8 @@ use model::history::Property;
 use reports::account::Account;
 use reports::outcome::{self, lacks_expected_violation};
 use reports::results::CampaignVerdict;
-use scenarios::{Case, Run, Trace};
+use scenarios::cause::{Effort, FlawSearch};
+use scenarios::{Case, Run, Trace, Verdict};
 
 impl GateCheck<'_> {
     /// Returns the account of the run that shows the violation. `None`: there is no such run.
@@ -140,9 +141,28 @@ impl GateCheck<'_> {
             return format!("{text}Again: {}\n", self.again());
         }
         described::failure(&self.judged, self.profile, self.account(), &self.again())
+            + &self.known_flaw()
             + &self.moment()
             + &self.last_steps()
             + &self.crash_report()
+    }
+
+    /// Puts a lesser violation of a simulated release into proportion. Empty for all other verdicts.
+    fn known_flaw(&self) -> String {
+        let is_known = || {
+            let (run, Verdict::Violated(violation)) = (self.violating_run()?, &self.account()?.verdict) else {
+                return None;
+            };
+            Some(FlawSearch::new(&*run, violation, Effort::usual(&interrupt::may_go_on)).is_known())
+        };
+        match self.searched_on {
+            Some(runs @ 2..)
+                if self.profile.is_sanlock() && self.judged.sanlock.is_none() && is_known() == Some(true) =>
+            {
+                format!("This comes from a known flaw of that release. No lease had a second owner in {runs} runs.\n")
+            }
+            _ => String::new(),
+        }
     }
 
     /// Empty unless the gate has moved the faults of the failing run.

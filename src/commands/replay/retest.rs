@@ -2,6 +2,7 @@
 
 use super::Arguments;
 use crate::described;
+use crate::harness::retest;
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::run_files::refresh_story;
@@ -9,7 +10,7 @@ use crate::screen::Screen;
 use crate::traces;
 use real::Sanlock;
 use reports::account::{Account, Severity};
-use scenarios::{Claim, EngineUnderTest, ProfileName, Replay, retest};
+use scenarios::{Claim, EngineUnderTest, ProfileName, Replay};
 
 /// The result that the user expects.
 #[derive(clap::ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
@@ -27,7 +28,7 @@ pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Sc
     let trace = traces::read_as_recorded(&arguments.trace, real)?;
     let engine_to_test = traces::engine_under_test(&arguments.trace, &trace, real, arguments.profile)?;
     interrupt::listen();
-    let mut run = retest(&trace, &engine_to_test, &interrupt::may_begin);
+    let (mut run, warnings) = retest::run(&trace, &engine_to_test, &interrupt::Interrupts);
     let holds = run.verdict == Claim::Holds;
     if holds && interrupt::interrupted() {
         return screen.prose("Not decided: the replay was interrupted.\n").map(|()| 3);
@@ -53,8 +54,10 @@ pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Sc
         let account = Account::of_run(&run, &interrupt::may_go_on).map_err(Misuse::new)?;
         described::print(&account, &engine, &run.story, arguments.detail, screen)?;
         screen.prose(&traces::note_about_seed(&trace, run.digest))?;
+        screen.prose(&account.faults_line())?;
         is_own_failure = account.verdict.is_own_failure();
     }
+    warnings.iter().try_for_each(|warning| screen.prose(&format!("{warning}\n")))?;
     let (expected, is_expected) = match arguments.expect {
         Some(Expect::Holds) => (Claim::Holds.to_string(), holds),
         Some(Expect::Violated) if trace.verdict == Claim::Holds => ("violated".to_owned(), !holds),

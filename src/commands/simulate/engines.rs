@@ -32,7 +32,7 @@ impl<'a> Trial<'a> {
     /// the exit status, or else what real hosts do. The deciding engine wins a tie between violations, and also gives
     /// the run of `--seed` if neither engine has a violation and the scenario is no incident. Neither applies to a
     /// scenario with volume groups.
-    fn shows_production(&self, options: &CampaignOptions) -> bool {
+    pub(super) fn shows_production(&self, options: &CampaignOptions) -> bool {
         let Some(production) = &self.in_production else { return false };
         let is_lvm = !production.subject.scenario.lvm.is_empty();
         let harm = |finished: &Finished<'_>| finished.judged.violations.iter().map(ViolatedProperty::rank).min();

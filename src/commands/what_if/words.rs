@@ -4,13 +4,20 @@ use super::{Stop, Work, stays_blocked};
 use crate::misuse::Misuse;
 use crate::screen::Screen;
 use explain::procedures::ENABLE_ADOPTION;
+use reports::account::Harm;
+use reports::results::Counts;
 use reports::table::columns;
 use reports::what_if::Comparison;
 use scenarios::Settings;
 use text::table::folded;
 use text::wrap::WIDTH;
 
-pub(super) fn print(comparison: &Comparison, work: &Work<'_>, screen: &mut Screen) -> Result<(), Misuse> {
+pub(super) fn print(
+    comparison: &Comparison,
+    work: &Work<'_>,
+    faults: &[String],
+    screen: &mut Screen,
+) -> Result<(), Misuse> {
     let is_verbose = work.arguments.verbose;
     let headline = comparison.worst().into_iter().chain([comparison.headline()]).map(|sentence| sentence + ".");
     let needs_care = comparison.winner().is_none() || comparison.needs_care();
@@ -28,7 +35,12 @@ pub(super) fn print(comparison: &Comparison, work: &Work<'_>, screen: &mut Scree
         caption = format!("The simulated outage of the storage lasts {length}. {caption}");
     }
     screen.prose(&format!("\n{caption}\n\n{}", table(comparison, is_verbose).trim_start_matches('\n')))?;
-    let remarks = comparison.pairs_with(is_verbose).into_iter().chain(comparison.never()).collect::<Vec<_>>();
+    let remarks = comparison
+        .pairs_with(is_verbose)
+        .into_iter()
+        .chain(comparison.never())
+        .chain(faults.to_vec())
+        .collect::<Vec<_>>();
     if !remarks.is_empty() {
         screen.prose(&format!("\n{}", remarks.join("\n")))?;
     }
@@ -106,4 +118,25 @@ fn table(comparison: &Comparison, is_verbose: bool) -> String {
     let more_titles = (1..).map(line).take_while(|line| line.iter().any(|setting| !setting.is_empty()));
     let rows = more_titles.chain(comparison.rows_with(is_verbose)).collect::<Vec<_>>();
     folded(&columns(&titles.iter().map(String::as_str).collect::<Vec<_>>(), &rows), WIDTH)
+}
+
+/// Returns sentences about the faults in the runs of all choices.
+pub(super) fn faults(work: &Work<'_>, all_runs: &[Vec<Harm>]) -> Vec<String> {
+    let (mut all, mut reasons) = (Counts::default(), Vec::new());
+    for (variant, runs) in work.variants.iter().zip(all_runs) {
+        let mut counts = Counts { seeds: runs.len() as u64, ..Counts::default() };
+        for (fault, times) in runs.iter().flat_map(|run| &run.fired) {
+            *counts.fired.entry(fault).or_default() += times;
+        }
+        // The runs do not say what their mix had switched on.
+        counts.enabled.extend(variant.faults.iter().map(|(fault, _)| (fault.id(), 1)));
+        reasons.extend(reports::faults::without_effect(variant, work.profile, &counts));
+        all.add(&counts);
+    }
+    reasons.sort();
+    let reasons = reasons.chunk_by(|one, other| one == other).map(|same| match same.len() == work.variants.len() {
+        true => same[0].clone(),
+        false => format!("With {} of the {} settings: {}", same.len(), work.variants.len(), same[0]),
+    });
+    reports::faults::line(all.fired, all.seeds).into_iter().chain(reasons).collect()
 }

@@ -38,6 +38,10 @@ pub(crate) struct GateCheck<'a> {
     pub(crate) answer: Option<Answer>,
     /// The repeated run, if the verdict is about a trace.
     pub(crate) retested: Option<Trace>,
+    /// Sentences about a trace that no longer fits the engine.
+    pub(crate) warnings: Vec<String>,
+    /// In how many runs a search has found no split brain after a lesser violation.
+    pub(crate) searched_on: Option<u64>,
     /// The deliberate bug in the engine, if any.
     pub(crate) mutant: Option<Mutant>,
     /// The options that the commands about this verdict repeat.
@@ -65,6 +69,8 @@ impl<'a> GateCheck<'a> {
             tested,
             answer: None,
             retested: None,
+            warnings: Vec::new(),
+            searched_on: None,
             mutant: None,
             invocation: Invocation::default(),
             outage_delay: None,
@@ -108,7 +114,7 @@ impl<'a> GateCheck<'a> {
         {
             let most = if is_own(self.scenario) { SEARCH } else { SEEDS_OF_CATALOGUE };
             let seeds = (0..most, gate.depth.actions_of_search());
-            worse::search(subject, facts, seeds, &options, Budget::start(None), supervisor);
+            self.searched_on = worse::search(subject, facts, seeds, &options, Budget::start(None), supervisor);
             self.judged = facts.judge();
         }
     }

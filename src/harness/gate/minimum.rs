@@ -5,7 +5,7 @@
 
 use super::checked::{GateCheck, own_tested};
 use super::moments::{self, MovedScenarios};
-use super::plan::{Depth, Generated, SEARCH, Selection, Step, Steps, USUAL_ACTIONS};
+use super::plan::{Depth, Generated, SEARCH, Selection, Step, Steps, USUAL_ACTIONS, is_of_user};
 use super::regressions::Regression;
 use super::{guided, variants};
 use crate::harness::campaigns::{self, CampaignOptions, GrowingCampaign, Judged, Seeds, Subject};
@@ -19,8 +19,8 @@ use lease_core::mutants::Mutant;
 use lease_core::printable::shown;
 use model::checker::search::{Order, Stop};
 use model::excuse::Excused;
-use reports::results::{CampaignVerdict, CheckResult, Expectation};
-use reports::verdict;
+use reports::results::{CampaignVerdict, CheckResult, Counts, Expectation};
+use reports::{faults, verdict};
 use scenarios::conversations::{
     Conversation, Different, broken_timelines_in, conversations, conversations_of_sanlock_5,
 };
@@ -91,7 +91,7 @@ impl<'a> Findings<'a> {
         }
     }
 
-    /// Returns a line for each warning about the user's scenarios and worlds.
+    /// Returns a line for each warning about the user's scenarios, worlds and traces.
     pub(crate) fn warnings(&self) -> String {
         let searched = self.checked.iter().filter(|check| check.answer.is_some()).map(|check| check.scenario);
         let mut lines = Vec::new();
@@ -102,7 +102,26 @@ impl<'a> Findings<'a> {
                 }
             }
         }
+        for check in &self.checked {
+            if is_of_user(check.scenario) && check.answer.is_none() && check.retested.is_none() {
+                for reason in faults::without_effect(check.scenario, check.profile, &check.judged.counts) {
+                    lines.push(format!("{}: {reason}\n", shown(&check.scenario.name)));
+                }
+                lines.dedup();
+            }
+            lines
+                .extend(check.warnings.iter().map(|warning| format!("{}: {warning}\n", shown(&check.judged.scenario))));
+        }
         reports::tested::lines(&own_tested(&self.checked)) + &lines.concat()
+    }
+
+    /// Returns the line about the faults in the runs of the user's scenarios. Empty: they had none.
+    pub(crate) fn faults(&self) -> String {
+        let mut counts = Counts::default();
+        for check in self.checked.iter().filter(|check| is_of_user(check.scenario) && check.retested.is_none()) {
+            counts.add(&check.judged.counts);
+        }
+        faults::line(counts.fired, counts.seeds).map_or(String::new(), |line| line + "\n")
     }
 
     /// Returns a sentence if there are settings, and work to which they do not apply.

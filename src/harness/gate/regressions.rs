@@ -2,6 +2,7 @@
 
 use super::checked::GateCheck;
 use crate::harness::campaigns::{Judged, Subject};
+use crate::harness::retest;
 use crate::harness::supervisor::Supervisor;
 use crate::misuse::Misuse;
 use crate::run_files::refresh_story;
@@ -11,7 +12,7 @@ use lease_core::printable::{quoted, shown};
 use real::Sanlock;
 use reports::results::{CampaignEvidence, CheckResult, Counts, Extent, ViolatedProperty};
 use reports::verdict::{self, CampaignFacts};
-use scenarios::{Claim, EngineUnderTest, Expected, Replay, Scenario, Trace, Verdict, replay, retest};
+use scenarios::{Claim, EngineUnderTest, Expected, Replay, Scenario, Trace, Verdict, replay};
 use std::path::{Path, PathBuf};
 
 /// The arguments of a gate, sorted by what they name.
@@ -117,7 +118,7 @@ impl Regression {
         if !supervisor.may_begin() {
             return None;
         }
-        let mut run = retest(&self.trace, &self.engine, &|| supervisor.may_begin());
+        let (mut run, warnings) = retest::run(&self.trace, &self.engine, supervisor);
         let violation = violation_of(&run);
         if violation.is_none() && !supervisor.may_begin() {
             return None;
@@ -153,10 +154,12 @@ impl Regression {
         } else if is_impossible {
             traces::NOT_JUDGED.clone_into(&mut judged.why);
         } else if let Claim::Violated(property) = self.trace.verdict {
-            judged.why = format!("the violation of this trace does not happen: {property} holds");
+            let rule = if warnings.is_empty() { format!(": {property} holds") } else { String::new() };
+            judged.why = format!("the violation of this trace does not happen{rule}");
         }
+        warnings.iter().for_each(|warning| judged.why += &format!(". {}", warning.trim_end_matches('.')));
         let subject = Subject { scenario: &self.trace.scenario, profile: run.profile };
-        Some(GateCheck { retested: Some(run), ..GateCheck::of_campaign(subject, Judged::of(judged)) })
+        Some(GateCheck { retested: Some(run), warnings, ..GateCheck::of_campaign(subject, Judged::of(judged)) })
     }
 }
 

@@ -1,17 +1,15 @@
-//! The changes that may prevent a violation, with the words for each. Nothing here says that a change helps: `search`
+//! The settings that may prevent a violation, with the words for each. Nothing here says that a change helps: `settings`
 //! tests that.
 
-use super::search::is_about_availability;
-use crate::cause::{self, Cause, Culprit, Key};
+use crate::cause::{Cause, Culprit, Key};
 use crate::settings::Setting;
-use lease_core::mutants::Mutant;
 use lease_core::printable::shown;
 use model::Instant;
 use model::history::Property;
-use model::setup::{Device, Host};
-use reports::account::{Account, SECOND, State, longest_reconnect, surviving_io_timeout, tune_command};
-use reports::weak_points::{self, WeakPoint};
-use scenarios::{Behaviours, Command, HostPlan, Mount, ProfileName, Range, ResourcePlan, Scenario, StorageKind, Trace};
+use model::setup::Device;
+use reports::account::{Account, Oddity, SECOND, State, longest_reconnect, surviving_io_timeout, tune_command};
+use scenarios::cause::{Changed, is_about_availability};
+use scenarios::{Command, HostPlan, Mount, ProfileName, Range, ResourcePlan, Scenario, StorageKind, Trace};
 
 /// sanlock's defaults, in seconds.
 const IO_TIMEOUT: u64 = 10;
@@ -29,89 +27,14 @@ const QUEUE_BEYOND_SURVIVAL: u64 = 38;
 /// With a wait of at least so many seconds, NFS 4.2 behaves as NFS 3.
 const VERSION_4_WAIT: u64 = 90;
 
-/// A variant of a run's scenario or engine.
+/// A run's scenario with another setting.
 pub(super) struct Change {
-    pub(super) scenario: Scenario,
-    pub(super) profile: ProfileName,
-    pub(super) mutant: Option<Mutant>,
+    pub(super) changed: Changed,
     /// The change as a remedy, in a few words and in sentences.
-    pub(super) title: String,
+    pub(super) title: &'static str,
     pub(super) text: String,
-    /// What is to blame if the change helps. `None`: it changes too much to tell.
-    pub(super) cause: Option<Cause>,
-    /// The weak point that the change fixes, if it fixes exactly one.
-    pub(super) weak_point: Option<WeakPoint>,
-}
-
-impl Change {
-    /// Returns a change that keeps the engine of the run.
-    fn new(head: &Trace, scenario: Scenario, title: &str, text: String, cause: Option<Cause>) -> Change {
-        let title = title.to_owned();
-        Change { scenario, profile: head.profile, mutant: head.mutant, title, text, cause, weak_point: None }
-    }
-}
-
-/// Returns the change to `hardened` on all hosts. `None`: the run has that engine, or uses no leases.
-pub(super) fn hardened(head: &Trace) -> Option<Change> {
-    let has_weak_point = weak_points::all().any(|point| has_weak_point(head, point.behaviour));
-    if head.profile == ProfileName::WithoutLeases || !has_weak_point && head.mutant.is_none() {
-        return None;
-    }
-    let mut scenario = Scenario { behaviours: Behaviours::default(), ..head.scenario.clone() };
-    scenario.hosts.iter_mut().for_each(|host| host.profile = None);
-    // The text depends on what the search learns about single weak points.
-    let change = Change::new(head, scenario.with_leases_of(head.profile), &fix_title("sanlock"), String::new(), None);
-    Some(Change { profile: ProfileName::Hardened, mutant: None, ..change })
-}
-
-fn fix_title(program: &str) -> String {
-    format!("What {program} would have to change")
-}
-
-/// Whether any host of the run lacks a behaviour of `hardened`.
-fn has_weak_point(head: &Trace, behaviour: &str) -> bool {
-    head.scenario.hosts.iter().map(|host| host.profile.unwrap_or(head.profile)).any(|profile| {
-        let is_switched = head.scenario.behaviours.of(profile).iter().any(|name| name == behaviour);
-        profile.is_sanlock() != is_switched
-    })
-}
-
-/// Returns one change for each difference between the run's engine and `hardened`. The mutant comes first, and then
-/// the weak points whose example is this scenario. `hosts` are those that the violation is about.
-pub(super) fn of_engine(head: &Trace, hosts: &[Host]) -> Vec<Change> {
-    let (case, mut changes) = (head.case(), Vec::new());
-    if let Some(mutant) = head.mutant {
-        let text =
-            format!("The simulated sanlock was given the deliberate bug {}: {}.", mutant.name(), mutant.change());
-        let (title, cause) = ("Take the bug out", Cause::new(Culprit::Mutant, text));
-        let text = format!("Run the scenario without the bug {}.", mutant.name());
-        changes.push(Change { mutant: None, ..Change::new(head, head.scenario.clone(), title, text, Some(cause)) });
-    }
-    let mut points = weak_points::all().filter(|point| has_weak_point(head, point.behaviour)).collect::<Vec<_>>();
-    points.sort_by_key(|point| point.scenario != head.scenario.name);
-    for point in points {
-        let mut scenario = head.scenario.clone();
-        if !scenario.behaviours.with.iter().any(|name| name == point.behaviour) {
-            scenario.behaviours.with.push(point.behaviour.to_owned());
-        }
-        scenario.behaviours.without.retain(|name| name != point.behaviour);
-        let text = format!("It would have to {}.", point.fix_within_sentence());
-        let cause = Some(cause::of(point, &case, hosts));
-        let change = Change::new(head, scenario, &fix_title(point.program()), text, cause);
-        changes.push(Change { weak_point: Some(point), ..change });
-    }
-    changes
-}
-
-/// Returns `hardened` with only the weak point or the mutant that `fix` removes.
-pub(super) fn undone_in_hardened(head: &Trace, fix: &Change) -> Option<Change> {
-    let mut change = hardened(head)?;
-    match fix.cause.as_ref()?.culprit {
-        Culprit::WeakPoint(behaviour) => change.scenario.behaviours.without.push(behaviour.to_owned()),
-        Culprit::Mutant => change.mutant = head.mutant,
-        Culprit::Setting(_) => return None,
-    }
-    Some(change)
+    /// What is to blame if the change helps.
+    pub(super) cause: Cause,
 }
 
 /// Returns the changes of settings that may keep `property`, the most likely cause first.
@@ -123,6 +46,7 @@ pub(super) fn of_settings(head: &Trace, account: &Account, property: Property) -
     if is_about_availability(property) {
         list.add_defaults();
         list.add_outage_settings();
+        list.add_io_timeout_for_latency();
         list.add_options();
     } else {
         list.add_leases(property);
@@ -140,8 +64,13 @@ struct Settings<'a> {
 
 impl Settings<'_> {
     fn add(&mut self, key: Key, scenario: Scenario, cause: String, remedy: String) {
-        let cause = Some(Cause::new(Culprit::Setting(key), cause));
-        self.changes.push(Change::new(self.head, scenario, "Change a setting", remedy, cause));
+        let cause = Cause::new(Culprit::Setting(key), cause);
+        self.changes.push(Change {
+            changed: Changed::to(scenario, self.head),
+            title: "Change a setting",
+            text: remedy,
+            cause,
+        });
     }
 
     /// Returns the scenario as `--set` changes it. `None`: it cannot have this setting.
@@ -182,9 +111,12 @@ impl Settings<'_> {
             ),
             _ => return,
         };
-        let cause = Some(Cause::new(Culprit::Setting(Key::Lease), cause.to_owned()));
-        let profile = if is_unused { ProfileName::Hardened } else { head.profile };
-        self.changes.push(Change { profile, ..Change::new(head, scenario, title, text.to_owned(), cause) });
+        let (mut changed, cause) =
+            (Changed::to(scenario, head), Cause::new(Culprit::Setting(Key::Lease), cause.to_owned()));
+        if is_unused {
+            changed.profile = ProfileName::Hardened;
+        }
+        self.changes.push(Change { changed, title, text: text.to_owned(), cause });
     }
 
     /// Adds a watchdog that is used, and that fires on time.
@@ -242,7 +174,15 @@ impl Settings<'_> {
                 queue.before,
                 8 * io_timeout
             );
-            self.add(Key::FailsAfter, queue.scenario, cause, format!("Set {}.", queue.setting));
+            self.add(Key::FailsAfter, queue.scenario, cause.clone(), format!("Set {}.", queue.setting));
+            // The wait may have been chosen for the io_timeout of the other hosts.
+            let longest = scenario.hosts.iter().map(|host| host.io_timeout.low).max().unwrap_or(io_timeout);
+            if let Some(changed) =
+                self.set("io_timeout", longest).filter(|_| (io_timeout + 1..=IO_TIMEOUT_MAX).contains(&longest))
+            {
+                let cause = format!("{cause} {}.", self.values(Setting::IoTimeout));
+                self.add(Key::FailsAfter, changed, cause, format!("Give all hosts `io_timeout = {longest}`."));
+            }
         }
         let Some(outage) = outage else { return };
         let price = format!(
@@ -266,6 +206,26 @@ impl Settings<'_> {
                 let remedy = format!("Set `io_timeout = {seconds}`, and {}. {price}", queue.setting);
                 self.add(Key::IoTimeout, queue.scenario, format!("{cause} {}.", queue.before), remedy);
             }
+        }
+    }
+
+    /// Adds an io_timeout within which the slowest I/O of the run would have been answered.
+    fn add_io_timeout_for_latency(&mut self) {
+        let late = self.account.odd_ios.iter().filter(|io| io.oddity() == Oddity::Late && io.to != Instant::NEVER);
+        let Some(slowest) = late.map(|io| io.to.micros_since(io.from()) / SECOND).max() else { return };
+        if (io_timeout_of(&self.head.scenario)..IO_TIMEOUT_MAX).contains(&slowest)
+            && let Some(changed) = self.set("io_timeout", slowest + 1)
+        {
+            let cause = format!(
+                "{}, but the storage took up to {slowest} s for one request. A late renewal does not count.",
+                self.values(Setting::IoTimeout)
+            );
+            let remedy = format!(
+                "Make the storage faster, or set `io_timeout = {}`. Taking over from a dead host then takes longer. \
+                 `leaselab tune` says how to change the io_timeout safely.",
+                slowest + 1
+            );
+            self.add(Key::IoTimeout, changed, cause, remedy);
         }
     }
 

@@ -1,6 +1,6 @@
 //! Words what the search for a cause has found, also if that is little. The terminal and the pages share these texts.
 
-use super::{Remedies, Suspects};
+use super::{Proof, Remedies, Remedy};
 use explain::weak_points::{Behaviour, WeakPoint};
 use reports::account::Account;
 use scenarios::{Scenario, Verdict};
@@ -12,9 +12,6 @@ pub const WHAT_TO_DO: &str = "What to do";
 /// The sentence that follows an advice without a proof.
 pub const NOT_TESTED: &str = "This advice was not tested on this run.";
 
-/// A paragraph describes at most so many weak points.
-const DESCRIBED_MAX: usize = 3;
-
 impl Remedies {
     /// Says why the violation happened, as far as further runs have shown that.
     #[doc(hidden)]
@@ -22,10 +19,12 @@ impl Remedies {
         if let Some(cause) = &self.cause {
             return cause.text.clone();
         }
-        let mut text = match &self.suspects {
-            Some(suspects) => format!(
-                "The software is at fault: this run does not fail once all flaws that leaselab knows are fixed. {}",
-                suspects.sentences()
+        let at_fault = "The software is at fault: this run does not fail once all flaws that leaselab knows are fixed.";
+        let mut text = match self.fix.as_ref().map(|_| self.weak_points.len()) {
+            Some(0) => format!("{at_fault} No single flaw was shown to be the cause."),
+            Some(flaws) => format!(
+                "{at_fault} In other runs of this scenario, each of {flaws} flaws alone caused such a failure: {}",
+                crate::cause::listed(&self.weak_points)
             ),
             None if self.is_searched => {
                 "leaselab could not trace this to one setting or to one flaw in the software.".to_owned()
@@ -47,14 +46,14 @@ impl Remedies {
             return None;
         }
         if self.fix.is_some() {
-            let program = self.weak_point.map_or("sanlock", |point| point.program());
+            let program = self.weak_points.first().map_or("sanlock", |point| point.program());
             let mut text = format!("leaselab found no setting that prevents this; {program} needs a fix.");
             if self.weak_points().iter().any(is_provoked_by_late_writes) {
                 text += " Writes that reach the disk late can provoke it, so repair slow or failing storage paths.";
             }
             return Some(text);
         }
-        let text = if super::search::is_about_availability(violation.property) {
+        let text = if scenarios::cause::is_about_availability(violation.property) {
             "leaselab found no setting that prevents this. `leaselab what-if` compares settings of your choice. If \
              you can accept what happened, change the limits under [expect] in the scenario file."
         } else if account.ballot.is_some() {
@@ -66,13 +65,21 @@ impl Remedies {
         Some(text.to_owned())
     }
 
-    /// Returns the weak points that are blamed or suspected.
+    /// Returns the weak points that are blamed.
     #[doc(hidden)]
     pub fn weak_points(&self) -> &[WeakPoint] {
-        match &self.suspects {
-            Some(suspects) if suspects.sufficient.is_empty() => &suspects.preventing,
-            Some(suspects) => &suspects.sufficient,
-            None => self.weak_point.as_slice(),
+        &self.weak_points
+    }
+
+    /// Says how one of the remedies was tested, in a sentence.
+    pub fn evidence(&self, remedy: &Remedy) -> String {
+        match (&remedy.proof, &self.fork) {
+            (Some(Proof { without, .. }), Some(fork)) => format!(
+                "leaselab continued this run from {fork} in {} ways: {} failed without this change, and none with it.",
+                without.runs, without.found
+            ),
+            (Some(_), None) => "With this change, the simulated run no longer fails.".to_owned(),
+            (None, _) => NOT_TESTED.to_owned(),
         }
     }
 }
@@ -80,53 +87,4 @@ impl Remedies {
 fn is_provoked_by_late_writes(point: &WeakPoint) -> bool {
     use Behaviour::{FreeUnderWrites, IndexWrites, OutstandingWrite, RegressedLeader};
     matches!(point.switch(), Some(OutstandingWrite | RegressedLeader | FreeUnderWrites | IndexWrites))
-}
-
-impl Suspects {
-    fn sentences(&self) -> String {
-        let opening = match (self.sufficient.len(), self.preventing.len()) {
-            (0, 0) if self.is_no_fix_enough => return "No single fix is enough.".to_owned(),
-            (0, 0) => return "No single flaw was shown to be the cause.".to_owned(),
-            (0, 1) => "A possible cause is this flaw, since its fix alone is enough for this run:".to_owned(),
-            (0, flaws) => {
-                format!("There are {flaws} possible causes, since a fix for any one of them is enough for this run:")
-            }
-            (1, _) => "In another run of this scenario, this flaw alone caused such a failure:".to_owned(),
-            (flaws, _) => format!("In other runs of this scenario, each of {flaws} flaws alone caused such a failure:"),
-        };
-        let points = if self.sufficient.is_empty() { &self.preventing } else { &self.sufficient };
-        format!("{opening} {}", listed(points))
-    }
-
-    /// Says what the developers would have to change.
-    pub(super) fn fixes(&self) -> String {
-        let (points, opening) = if self.sufficient.is_empty() {
-            (&self.preventing, "It may have to")
-        } else {
-            (&self.sufficient, "It would have to")
-        };
-        if points.is_empty() {
-            return "It would have to fix some or all of the flaws that `leaselab list weak-points` lists.".to_owned();
-        }
-        let mut fixes = Vec::new();
-        for point in points.iter().take(DESCRIBED_MAX) {
-            fixes.push(point.fix_within_sentence());
-        }
-        format!("{opening} {}. leaselab has tested that together with all its other fixes.", fixes.join("; and "))
-    }
-}
-
-/// Describes the first weak points, with numbers if there are several.
-fn listed(points: &[WeakPoint]) -> String {
-    if let [point] = points {
-        return point.sentence_about("sanlock") + ".";
-    }
-    let mut sentences = Vec::new();
-    for (number, point) in (1..).zip(points.iter().take(DESCRIBED_MAX)) {
-        sentences.push(format!("({number}) {}.", point.sentence_about("sanlock")));
-    }
-    if points.len() > DESCRIBED_MAX {
-        sentences.push("With `--verbose`, `leaselab simulate` names the others.".to_owned());
-    }
-    sentences.join(" ")
 }

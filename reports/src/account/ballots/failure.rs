@@ -4,7 +4,7 @@
 //! disk has misled the very ballot that led to the violation.
 
 use super::log::{BallotLog, Candidate, Content, Grant, LeaseLog, Moment, Sector, Vote, Write};
-use crate::account::Subject;
+use crate::account::{Place, Subject};
 use lease_core::api::{Mode, TakeoverReason};
 use lease_core::numbers::{HostId, Lver};
 use model::history::{Symptom, Violation};
@@ -29,6 +29,8 @@ pub(super) enum Flaw {
     EarlierGeneration(Host, Candidate),
     /// A ballot was held for a version that was over, and no write explains why.
     OldVersion,
+    /// A late write has left an outdated record or block, which no ballot gets past.
+    Blockade,
 }
 
 /// What a write has destroyed when it landed.
@@ -72,7 +74,10 @@ impl<'a> Failure<'a> {
             return None;
         }
         failure.misled = second.and_then(|grant| failure.commit_for(grant));
-        failure.find_flaw(violation.symptom)?;
+        match violation.symptom {
+            Symptom::LeaseStaysBlocked => failure.find_blockade(Moment { at: violation.at, place: Place::LAST })?,
+            symptom => failure.find_flaw(symptom)?,
+        }
         failure.choose_commits();
         Some(failure)
     }
@@ -135,7 +140,33 @@ impl<'a> Failure<'a> {
             }
         }
         self.losses.extend(old_records);
+        // The record that the second owner has believed may be late, although it has raised the version.
+        let believed = self.misled.and_then(|commit| self.late_write_in(Sector::Record, commit.issued));
+        let is_new = |write: &&Write| {
+            self.losses.iter().all(|(known, _)| known != write)
+                && write.replaced.and_then(|old| old.content.record()).map(|old| old.version)
+                    < write.content.record().map(|new| new.version)
+        };
+        self.losses.extend(believed.filter(is_new).map(|write| (write, Loss::Record)));
         Some(())
+    }
+
+    /// Returns the write whose bytes a sector had at a moment, if that has landed on a later one.
+    fn late_write_in(&self, sector: Sector, moment: Moment) -> Option<&'a Write> {
+        let stored = self.log.stored_at(sector, moment)?;
+        self.log.writes.iter().find(|write| write.issued == stored.issued && write.is_overtaken())
+    }
+
+    /// Sets the late writes that have left the record of a blocked lease, and the block of the owner that it names.
+    /// Returns `None` if there are none.
+    fn find_blockade(&mut self, end: Moment) -> Option<()> {
+        let owner = self.log.stored_at(Sector::Record, end)?.content.record()?.owner;
+        let block = owner.map(|owner| (Sector::Block(owner.id), Loss::Claim));
+        for (sector, loss) in [(Sector::Record, Loss::Record)].into_iter().chain(block) {
+            self.losses.extend(self.late_write_in(sector, end).map(|write| (write, loss)));
+        }
+        self.flaw = Flaw::Blockade;
+        self.losses.first().map(drop)
     }
 
     /// Returns the highest version within these bounds for which two commits name different owners, and those owners.
@@ -250,7 +281,7 @@ impl<'a> Failure<'a> {
 fn conflicting_grants(violation: &Violation, log: &LeaseLog) -> Option<(Option<Grant>, Option<Grant>)> {
     let newest_first = || log.grants.iter().rev().copied();
     match violation.symptom {
-        Symptom::CommittedTwice => Some((None, None)),
+        Symptom::CommittedTwice | Symptom::LeaseStaysBlocked => Some((None, None)),
         Symptom::OwnerNotOnDisk => Some((None, Some(newest_first().next()?))),
         Symptom::OldVersionGranted => {
             let second = newest_first().next()?;

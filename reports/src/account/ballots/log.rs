@@ -1,16 +1,19 @@
 //! Keeps the recent writes to the owner record and the blocks of each classic lease, and its grants.
 
 use crate::account::Place;
-use lease_core::api::{DiskId, EngineEvent, Mode, TakeoverReason};
+use lease_core::Refusal;
+use lease_core::api::{DiskId, EngineEvent, Mode, Request, TakeoverReason, Task};
 use lease_core::format::{HostBlock, Leader, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Mbal};
 use model::setup::{Area, Host, ResourceIx, Setup};
-use model::{Event, Instant};
-use sim_disk::IoId;
-use std::collections::{BTreeMap, VecDeque};
+use model::{Action, Event, Instant};
+use sim_disk::{IoId, Landing};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The most writes, and the most grants, that are kept of one lease. A version takes five writes if no host competes.
 const KEPT: usize = 512;
+/// A record lies within so many bytes at the beginning of its sector.
+const RECORD_BYTES: u64 = 512;
 
 /// When an event has happened, and its place among those of that instant.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -93,6 +96,8 @@ pub(super) struct Write {
     pub(super) sector: Sector,
     pub(super) content: Content,
     pub(super) issued: Moment,
+    /// When the request began that has led to this write, or else to the hold that it ends.
+    pub(super) asked: Moment,
     /// Why the host took the lease for available, if this write commits a version and the daemon has said why.
     pub(super) reason: Option<TakeoverReason>,
     /// What the write has left on the disk. `None`: it has not landed.
@@ -178,6 +183,10 @@ impl LeaseLog {
             self.is_unknown = true;
             return;
         };
+        // Only the padding of a torn write is left.
+        if write.stored.is_some_and(|stored| stored.content == write.content) {
+            return;
+        }
         let content = if is_intact { write.content } else { Content::Damaged };
         let stored = Stored { content, issued, landed: now };
         let before = self.platter.insert(sector, stored);
@@ -196,6 +205,12 @@ pub(in crate::account) struct BallotLog {
     issued: BTreeMap<(DiskId, IoId), Moment>,
     /// The compare-and-write that is issued next.
     compares: Option<(DiskId, IoId)>,
+    /// How the last write has landed.
+    landing: Option<Landing>,
+    /// When a worker of each host last began a request about each lease.
+    asked: BTreeMap<(Host, ResourceIx), Moment>,
+    /// Those of `asked` that have had their answer.
+    answered: BTreeSet<(Host, ResourceIx)>,
     /// The version for which each host began its last ballot, and why it took the lease for available.
     reasons: BTreeMap<Host, (Lver, TakeoverReason)>,
 }
@@ -218,7 +233,26 @@ impl BallotLog {
                     None => {}
                 }
             }
+            Event::Chosen(Action::Land { landing, .. }) => self.landing = Some(landing),
+            // A second client of the host is refused at once, while the request of the first goes on.
+            Event::Told { result: Err(Refusal::Exists), .. } => {}
+            Event::Told { host, request: Request::Acquire { ref lockspace, ref resource, .. }, .. } => {
+                self.answered.extend(setup.resource_named(lockspace, resource).map(|lease| (host, lease)));
+            }
+            Event::ReadIssued { host, disk, offset, task: Task::Worker(_), .. } => {
+                if let Some(key) = setup.resource_at(disk, offset).map(|lease| (host, lease))
+                    && (self.answered.remove(&key) || !self.asked.contains_key(&key))
+                {
+                    self.asked.insert(key, now);
+                }
+            }
             Event::Landed { disk, io, offset, length, intact, .. } => {
+                // A torn write takes effect when the part with its record lands.
+                let intact = match self.landing {
+                    Some(Landing::TornTail { bytes }) if bytes >= RECORD_BYTES => return,
+                    Some(Landing::Torn { bytes }) if bytes >= RECORD_BYTES => true,
+                    _ => intact,
+                };
                 let Some((lease, sector)) = sector_at(setup, disk, offset) else { return };
                 let log = self.leases.entry(lease).or_default();
                 let is_one_sector = length <= u64::from(setup.resource(lease).geometry.sector());
@@ -233,7 +267,7 @@ impl BallotLog {
             Event::UseBegins { host, resource, lver, mode, .. }
             | Event::UseChanges { host, resource, lver, mode, .. } => {
                 let grants = &mut self.leases.entry(resource).or_default().grants;
-                push_within_limit(grants, Grant { host, version: lver, mode, moment: now });
+                push_within_limit(grants, Grant { host, version: lver, mode, moment: now }, |_| false);
             }
             Event::MediumChanged { disk } => {
                 for (number, lease) in (0..).zip(&setup.resources) {
@@ -251,7 +285,8 @@ impl BallotLog {
 
     fn add_write(&mut self, lease: ResourceIx, host: Host, sector: Sector, bytes: &[u8], now: Moment) {
         let content = decode(sector, bytes);
-        let mut write = Write { host, sector, content, issued: now, reason: None, stored: None, replaced: None };
+        let asked = self.asked.get(&(host, lease)).copied().unwrap_or(now);
+        let mut write = Write { host, sector, content, issued: now, asked, reason: None, stored: None, replaced: None };
         if let (Some((version, _)), Some((begun, reason))) = (write.commit(), self.reasons.get(&host))
             && version == *begun
         {
@@ -264,7 +299,11 @@ impl BallotLog {
         {
             log.ids.insert(host, id);
         }
-        push_within_limit(&mut log.writes, write);
+        // A late write can block the lease for thousands of ballots.
+        let still_acts = |old: &Write| {
+            old.is_overtaken() && log.platter.get(&old.sector).is_some_and(|stored| stored.issued == old.issued)
+        };
+        push_within_limit(&mut log.writes, write, still_acts);
     }
 }
 
@@ -288,9 +327,9 @@ fn decode(sector: Sector, bytes: &[u8]) -> Content {
     Content::Record(Record { version: leader.lver, owner, writer })
 }
 
-fn push_within_limit<T>(list: &mut VecDeque<T>, item: T) {
+fn push_within_limit<T>(list: &mut VecDeque<T>, item: T, should_stay: impl Fn(&T) -> bool) {
     if list.len() == KEPT {
-        list.pop_front();
+        list.remove(list.iter().position(|old| !should_stay(old)).unwrap_or(0));
     }
     list.push_back(item);
 }

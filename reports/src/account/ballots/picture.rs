@@ -16,8 +16,6 @@ pub struct BallotPicture {
     pub columns: Vec<String>,
     /// One row for each step of the finding, up to the violation.
     pub rows: Vec<PictureRow>,
-    /// Whether a write has put an outdated owner record back.
-    pub has_old_record: bool,
 }
 
 /// The sectors after one step.
@@ -72,8 +70,7 @@ impl Failure<'_> {
             Sector::Block(id) => format!("Vote of {}", self.name_of(*id)),
         };
         let lease = self.names().lease(self.lease).to_string();
-        let has_old_record = self.losses.iter().any(|(write, _)| write.sector == Sector::Record);
-        BallotPicture { lease, columns: sectors.iter().map(title).collect(), rows, has_old_record }
+        BallotPicture { lease, columns: sectors.iter().map(title).collect(), rows }
     }
 
     /// Returns the owner record, and the blocks of the hosts that the steps name.

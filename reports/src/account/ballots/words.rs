@@ -97,6 +97,9 @@ impl Failure<'_> {
                  win for its own. To all others, that owner is gone and the lease is free.",
                 self.names().host(host)
             ),
+            Flaw::Blockade => {
+                "Here a late write left outdated data on the disk, which no later ballot got past.".to_owned()
+            }
             Flaw::OldVersion => "Here a host held a ballot for a version that was already over.".to_owned(),
         };
         format!("{HOW_IT_WORKS} {flaw}")
@@ -170,7 +173,7 @@ impl Failure<'_> {
             details.extend(self.reason_sentence(commit, version));
         }
         details.extend(self.found_sentence(commit, voter, version, winner));
-        let is_violation = self.second.is_none() && self.commits.last() == Some(&commit);
+        let is_violation = self.flaw != Flaw::Blockade && self.second.is_none() && self.commits.last() == Some(&commit);
         let is_slow =
             commit.landed().is_none() || self.losses.iter().any(|(write, _)| *write == commit && write.is_overtaken());
         if is_slow && !is_violation {

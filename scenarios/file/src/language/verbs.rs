@@ -202,6 +202,14 @@ const VERBS: &[Verb] = verbs! {
         }
         /// All paths of the host work again.
         "restore-path": OrAll [] {}
+        /// The storage is slow for `lasts`, for the host's sanlock and for its VMs and volumes, but not for the tasks of a
+        /// pool manager. A file can have 16 such events.
+        "slow-io": OrAll [] {
+            /// How long each I/O takes in that time.
+            "latency": Duration, Required;
+            /// The only storage that is slow.
+            "storage": STORAGE, Means("all of them");
+        }
         /// Every read of the host's sanlock fails, for `lasts`. Its writes work, and so does the I/O of VMs and volumes.
         /// To fail all I/O, use `cut` with `state = "failing"`.
         "reads-fail": Needed [] {}

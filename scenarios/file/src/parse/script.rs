@@ -8,6 +8,7 @@ use super::{areas, keys};
 use crate::commands::AdminCommand;
 use crate::commands::ClientCommand;
 use crate::commands::PROGRAM_WORDS;
+use crate::extras::{Extras, SLOW_PERIODS_MAX, SlowPeriod};
 use crate::faults::Fault;
 use crate::language::{Group, HostKey, Verb, verbs};
 use crate::random::Range;
@@ -26,11 +27,18 @@ impl Cast<'_> {
         &mut self,
         reader: &mut Reader<'_>,
         procedures: &mut Vec<(usize, String)>,
+        extras: &mut Extras,
     ) -> Read<Vec<ScriptedEvent>> {
         let verbs = verbs().iter().map(|verb| (verb.name, verb)).collect::<Vec<_>>();
-        let places = reader.array("event", |index, event| {
-            procedures.extend(self.read_procedure(event)?.map(|name| (index, name)));
-            let (at, event) = (event.at(), self.read_event(event, &verbs)?);
+        let mut free_places = 0..SLOW_PERIODS_MAX;
+        let places = reader.array("event", |index, table| {
+            procedures.extend(self.read_procedure(table)?.map(|name| (index, name)));
+            let (at, event) = (table.at(), self.read_event(table, &verbs)?);
+            if event.command == Command::Fault(Fault::SlowIo) {
+                let too_many =
+                    || table.error(at, "do", format!("at most {SLOW_PERIODS_MAX} events with slow-io"), "more");
+                extras.slow_periods.set(free_places.next().ok_or_else(too_many)?, Some(self.read_slow_period(table)?));
+            }
             self.new_names.note(&event.command, self.plans.lockspaces, self.plans.resources);
             Ok((at, event))
         })?;
@@ -38,6 +46,14 @@ impl Cast<'_> {
         self.check_dead_marks(reader, &script, &places)?;
         self.remark_on_daemons(reader, &script);
         Ok(script)
+    }
+
+    fn read_slow_period(&self, table: &mut Reader<'_>) -> Read<SlowPeriod> {
+        let storage = table.named("storage", &self.storages)?.map(|found| found.value as u8);
+        match table.durations("latency")? {
+            Some(found) => Ok(SlowPeriod { latency: found.value, storage }),
+            None => Err(table.error(table.at(), "latency", "how long an I/O takes, such as \"4s..14s\"", "nothing")),
+        }
     }
 
     /// Checks that the script fences each host that it marks dead, unless the scenario may leave the fault model.

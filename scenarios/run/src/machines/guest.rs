@@ -33,7 +33,8 @@ pub(crate) fn follow_write(
     write: u64,
     first: bool,
 ) {
-    let pause = cx.dice.vms.within(cx.case.scenario.latency);
+    let latency = crate::slow_periods::latency(cx, host, disk);
+    let pause = cx.dice.vms.within(latency);
     let entry = cx.schedule_once(QueuedStep::Vm(VmStep::Io(write)), cx.now.after_micros(pause));
     let issued = cx.now;
     cx.actors

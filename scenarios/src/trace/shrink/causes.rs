@@ -11,7 +11,7 @@ use model::setup::Host;
 use model::{Action, Event, Instant};
 use scenario_run::decisions::IoKind;
 use scenario_run::named_faults::NamedFault;
-use sim_disk::{Ending, IoId, PathState};
+use sim_disk::{Ending, IoId, Landing, PathState};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// An I/O that is in flight for longer than this is slow, in microseconds. Rounding may add as much to an I/O.
@@ -32,8 +32,9 @@ struct Injected {
 pub(super) struct Causes {
     /// Each different fault, with the last time at which it happened.
     faults: Vec<(Injected, Instant)>,
-    /// For each kind of odd I/O, and whether it has failed: the longest time that no fault explains, in microseconds.
-    odd_ios: BTreeMap<(IoKind, bool), u64>,
+    /// For each kind of odd I/O, whether it has failed, and whether it was torn: the longest time that no fault explains, in
+    /// microseconds.
+    odd_ios: BTreeMap<(IoKind, bool, bool), u64>,
     /// The result codes that each host has given since the healing. The later requests react to them, and mean nothing
     /// if, for example, the host has never joined.
     late_answers: BTreeSet<(Host, i32)>,
@@ -131,6 +132,8 @@ pub(super) struct CauseWatch {
     health: BTreeMap<Host, Health>,
     /// The I/Os for which a daemon waits, each with the reading of its host's [`Health`] at its issue.
     in_flight: BTreeMap<(DiskId, IoId), (IoKind, u64)>,
+    /// Those of them that have landed in part.
+    torn: BTreeSet<(DiskId, IoId)>,
     /// When the test of the recovery began.
     pub(super) healed_at: Option<Instant>,
 }
@@ -138,6 +141,7 @@ pub(super) struct CauseWatch {
 impl CauseWatch {
     pub(super) fn issued(&mut self, at: Instant, kind: IoKind, io: IoId) {
         let reading = self.health.entry(kind.host).or_default().reading_at(at);
+        self.torn.remove(&(kind.disk, io));
         self.in_flight.insert((kind.disk, io), (kind, reading));
     }
 
@@ -147,6 +151,9 @@ impl CauseWatch {
         match *event {
             Event::Chosen(Action::Revoke { host, disk }) => set(host, Trouble::Revoked(disk), true),
             Event::Chosen(Action::Register { host, disk }) => set(host, Trouble::Revoked(disk), false),
+            Event::Chosen(Action::Land { disk, io, landing: Landing::Torn { .. } | Landing::TornTail { .. } }) => {
+                self.torn.insert((disk, io));
+            }
             Event::PathChanged { host, disk, state, .. } => set(host, Trouble::Path(disk), state != PathState::Open),
             Event::Stalled { host, part, .. } if !matches!(part, Part::Process(_) | Part::Wdmd) => {
                 set(host, Trouble::Stalled(part), true);
@@ -185,7 +192,7 @@ impl CauseWatch {
         let micros = health.reading_at(at).saturating_sub(at_issue);
         let has_failed = has_failed && health.troubles.is_empty();
         if has_failed || micros > SLOW {
-            let longest = self.causes.odd_ios.entry((kind, has_failed)).or_default();
+            let longest = self.causes.odd_ios.entry((kind, has_failed, self.torn.contains(&io))).or_default();
             *longest = micros.max(*longest);
         }
     }

@@ -9,6 +9,7 @@ use super::lvm::{Conduct, must_wait, shows_conduct};
 use crate::trace::replay::{Player, action_due};
 use crate::trace::{Claim, Line};
 use lease_core::api::DiskId;
+use model::history::Property;
 use model::illegal::{Due, Illegal};
 use model::setup::Host;
 use model::world::World;
@@ -41,6 +42,8 @@ pub(super) struct ShrinkAttempt {
     pub(super) unrest: BTreeSet<Unrest>,
     pub(super) causes: Causes,
     pub(super) conduct: Conduct,
+    /// All rules that the run has broken, also before its verdict.
+    pub(super) broken: BTreeSet<Property>,
 }
 
 /// A reason why a run is not at rest.
@@ -328,8 +331,10 @@ impl<'a> Walk<'a> {
         let causes = std::mem::take(&mut sink.causes).finish(ended);
         let of_lvm = sink.of_lvm.take().unwrap_or_default();
         let conduct = Conduct::of(&of_lvm, self.player.world().setup());
+        let broken = self.player.world().history().violations().iter().map(|violation| violation.property).collect();
         let (replayed, _) = self.player.finish();
         ShrinkAttempt {
+            broken,
             verdict: replayed.verdict,
             lines,
             actions: replayed.actions,

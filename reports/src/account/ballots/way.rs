@@ -1,0 +1,94 @@
+//! Follows the data of a failed ballot back to its faults: from the bytes that a host believed, to the write that left
+//! them, and to what happened to that write and to the request that issued it.
+
+use super::failure::{Failure, Loss};
+use super::log::Write;
+use crate::account::facts::{Fact, Role};
+use crate::account::observer::RunRecord;
+use crate::account::{OddIo, Oddity, SECOND, State};
+use model::Instant;
+
+impl Failure<'_> {
+    /// Returns the writes that the steps tell.
+    fn told_writes(&self) -> impl Iterator<Item = &Write> {
+        self.losses.iter().map(|(write, _)| *write).chain(self.commits.iter().copied())
+    }
+
+    /// Returns a step for each odd I/O on the way, unless another step says all about it.
+    pub(in crate::account) fn odd_io_steps(&self, record: &RunRecord, until: Instant) -> Vec<Fact> {
+        let of_lease = record.odd_ios.iter().filter(|io| io.lease == Some(self.lease) && io.from() <= until);
+        let mut on_way = Vec::<&OddIo>::new();
+        for write in self.told_writes() {
+            let of_request = of_lease.clone().filter(|io| io.host == write.host && io.issued >= write.asked);
+            let own = of_request.clone().find(|io| io.issued == write.issued);
+            let is_told_as_late = write.is_overtaken() || write.landed().is_none();
+            // A tear does no harm if the part with the record lands in time.
+            let is_affected = is_told_as_late
+                || write.stored.is_some_and(|stored| {
+                    stored.content != write.content || stored.landed.at.micros_since(write.issued.at) >= SECOND
+                });
+            on_way.extend(own.filter(|io| match io.oddity() {
+                Oddity::Torn => is_affected,
+                Oddity::Late => !is_told_as_late,
+                Oddity::Failed => true,
+            }));
+            // A host gives up, or falls behind, because of an earlier I/O. A write that is itself late needs no such reason.
+            let is_loss = self.losses.iter().any(|(other, loss)| *other == write && *loss != Loss::Record);
+            if !(is_loss && write.is_overtaken()) {
+                on_way.extend(of_request.rev().find(|io| io.issued < write.issued && io.has_held_up_its_host()));
+            }
+        }
+        on_way.sort_by_key(|io| io.issued);
+        on_way.dedup();
+        on_way.into_iter().map(|io| io.step(self.names(), self.purpose(io))).collect()
+    }
+
+    /// Names a write by what it says. `None`: the I/O is a read.
+    fn purpose(&self, io: &OddIo) -> Option<String> {
+        let write = self.log.writes.iter().find(|write| write.issued == io.issued)?;
+        let did = match (write.content.record(), write.content.block(), write.content.vote()) {
+            (Some(record), ..) if record.owner.is_some() => {
+                format!("recorded the winner of version {}", record.version)
+            }
+            (Some(record), ..) => format!("released version {}", record.version),
+            (_, Some(block), Some(vote)) if block.released() => format!("released version {}", vote.version),
+            (_, Some(block), None) if block.released() => "withdrew from a ballot".to_owned(),
+            (.., Some(vote)) => format!("voted in version {}", vote.version),
+            (_, block, None) => format!("began a ballot for version {}", block?.lver),
+        };
+        Some(format!("The write by which {} {did}", self.names().host(io.host)))
+    }
+
+    /// Whether a fault has hit none of the told writes: not while its request ran, not while it was in flight, and not
+    /// before a rejoin that matters.
+    pub(in crate::account) fn is_bystander(&self, fact: &Fact, record: &RunRecord) -> bool {
+        let Some(host) = fact.host.filter(|_| fact.role == Role::Fault) else { return false };
+        let lasting = record.spans.iter().filter(|span| (span.host, span.from) == (host, fact.at));
+        let lasting = lasting.filter(|span| matches!(span.state, State::NoStorage | State::Stalled));
+        let ended = lasting.map(|span| span.to).max().unwrap_or(fact.at);
+        let has_hit = |write: &Write| {
+            write.host == host && ended >= write.asked.at && write.landed().is_none_or(|landed| fact.at <= landed.at)
+        };
+        !self.told_writes().any(has_hit) && !self.is_before_rejoin(fact, record)
+    }
+
+    /// Whether a fault may have ended the instance of a host whose vote, mark or lease the steps are about.
+    fn is_before_rejoin(&self, fact: &Fact, record: &RunRecord) -> bool {
+        use crate::account::Kind::Rejoined;
+        let Some(host) = fact.host else { return false };
+        let Some(id) = self.id_of(host) else { return false };
+        let is_of_host = |write: &&Write| write.sector == super::log::Sector::Block(id);
+        let last_vote = self.log.writes.iter().filter(is_of_host).rfind(|write| write.issued.at <= fact.at);
+        let Some(last_vote) = last_vote else { return false };
+        // The block that the host had left must still matter: a told write has replaced it, or has committed its vote.
+        let is_used = |write: &Write| {
+            let is_replaced = write.replaced.is_some_and(|old| old.issued == last_vote.issued) && !write.is_overtaken();
+            let is_committed = write
+                .commit()
+                .is_some_and(|(version, _)| last_vote.content.vote().is_some_and(|it| it.version == version));
+            write.issued.at > fact.at && (is_replaced || is_committed)
+        };
+        let has_rejoined = record.facts.iter().any(|it| (it.kind, it.host) == (Rejoined, fact.host) && it.at > fact.at);
+        has_rejoined && self.told_writes().any(is_used)
+    }
+}

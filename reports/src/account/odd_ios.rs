@@ -1,0 +1,147 @@
+//! Follows each I/O of the daemons, and keeps the *odd* ones: those that were torn, late, or failed.
+
+use super::ballots::Moment;
+use super::facts::{Fact, Kind, Role, SLOW};
+use super::{Names, Subject};
+use lease_core::api::DiskId;
+use model::setup::{Host, ResourceIx, Setup};
+use model::{Action, Event, Instant};
+use sim_disk::{Completion, IoId, Landing};
+use std::collections::BTreeMap;
+use text::number::length;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
+pub enum Oddity {
+    /// Only a part of a write has landed at first. It may then have been late, or have failed.
+    Torn,
+    Late,
+    Failed,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct OddIo {
+    pub host: Host,
+    /// When it ended. [`Instant::NEVER`]: not within the run.
+    pub to: Instant,
+    pub(super) issued: Moment,
+    /// `None`: it is about no lease, as a renewal is.
+    pub(super) lease: Option<ResourceIx>,
+    /// When the first part of a torn write landed.
+    pub(super) torn: Option<Moment>,
+    is_write: bool,
+    has_failed: bool,
+    /// When all of a write had landed.
+    pub(super) landed: Option<Instant>,
+}
+
+impl OddIo {
+    pub fn from(&self) -> Instant {
+        self.issued.at
+    }
+
+    pub fn oddity(&self) -> Oddity {
+        match (self.torn, self.has_failed) {
+            (Some(_), _) => Oddity::Torn,
+            (None, true) => Oddity::Failed,
+            (None, false) => Oddity::Late,
+        }
+    }
+
+    pub(super) fn has_held_up_its_host(&self) -> bool {
+        self.has_failed || self.to.micros_since(self.issued.at) >= SLOW
+    }
+
+    fn is_odd(&self, now: Instant) -> bool {
+        self.torn.is_some() || self.has_failed || now.micros_since(self.issued.at) >= SLOW
+    }
+
+    /// Returns the step about this I/O. `purpose` names it, if more is known than its lease.
+    pub(super) fn step(&self, names: Names<'_>, purpose: Option<String>) -> Fact {
+        let who = names.host(self.host);
+        let what = purpose.unwrap_or_else(|| {
+            let target = self.lease.map_or("its lockspace".to_owned(), |lease| names.lease(lease).to_string());
+            if self.is_write { format!("A write of {who} to {target}") } else { format!("A read of {target} by {who}") }
+        });
+        let after = |at: Instant| length(at.micros_since(self.issued.at));
+        let (text, detail) = match (self.oddity(), self.landed) {
+            (Oddity::Torn, Some(at)) => {
+                ("was torn".to_owned(), format!("One part reached the disk now, and the rest after {}.", after(at)))
+            }
+            (Oddity::Torn, None) if self.to == Instant::NEVER => {
+                ("was torn".to_owned(), "One part reached the disk, and the rest was still on its way.".to_owned())
+            }
+            (Oddity::Torn, None) if self.has_failed => {
+                ("was torn".to_owned(), "One part reached the disk, and the write failed.".to_owned())
+            }
+            (Oddity::Torn, None) => ("was torn".to_owned(), "Only one part reached the disk.".to_owned()),
+            (Oddity::Failed, Some(_)) => ("failed".to_owned(), "It had reached the disk all the same.".to_owned()),
+            (Oddity::Failed, None) => ("failed".to_owned(), String::new()),
+            (Oddity::Late, _) if self.to == Instant::NEVER => ("got no answer".to_owned(), String::new()),
+            (Oddity::Late, _) => (format!("took {}", after(self.to)), String::new()),
+        };
+        let Moment { at, place } = self.torn.unwrap_or(self.issued);
+        let fact = Fact::new(Kind::FailedIo, format!("{what} {text}")).with_subject(self.lease.map(Subject::Lease));
+        Fact { at, place, host: Some(self.host), role: Role::OddIo, ..fact.with_detail(detail) }
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct OddIos {
+    in_flight: BTreeMap<(DiskId, IoId), OddIo>,
+    pub(super) ended: Vec<OddIo>,
+    /// Whether the last landing was that of a part.
+    is_tearing: bool,
+}
+
+impl OddIos {
+    pub(super) fn follow(&mut self, setup: &Setup, now: Moment, event: &Event) {
+        match *event {
+            Event::ReadIssued { host, disk, io, offset, .. } | Event::WriteIssued { host, disk, io, offset, .. } => {
+                let (lease, is_write) = (setup.resource_at(disk, offset), matches!(event, Event::WriteIssued { .. }));
+                let (to, torn, landed) = (Instant::NEVER, None, None);
+                self.in_flight.insert(
+                    (disk, io),
+                    OddIo { host, to, issued: now, lease, torn, is_write, has_failed: false, landed },
+                );
+            }
+            Event::Chosen(Action::Land { landing, .. }) => {
+                self.is_tearing = matches!(landing, Landing::Torn { .. } | Landing::TornTail { .. });
+            }
+            Event::Landed { disk, io, ghost, .. } => {
+                let Some(write) = self.in_flight.get_mut(&(disk, io)) else { return };
+                if self.is_tearing {
+                    write.torn.get_or_insert(now);
+                } else {
+                    write.landed = Some(now.at);
+                    if ghost {
+                        self.end((disk, io), now.at, false);
+                    }
+                }
+            }
+            Event::Completed { disk, io, ref completion, .. } => {
+                let has_worked = matches!(
+                    completion,
+                    Completion::Read(_) | Completion::Written | Completion::Failed(sim_disk::MISCOMPARE)
+                );
+                self.end((disk, io), now.at, !has_worked);
+            }
+            Event::Aborted { disk, io, .. } => self.end((disk, io), now.at, true),
+            Event::Vanished { disk, io } => self.end((disk, io), now.at, false),
+            _ => {}
+        }
+    }
+
+    fn end(&mut self, number: (DiskId, IoId), to: Instant, has_failed: bool) {
+        let io = self.in_flight.remove(&number).map(|io| OddIo { to, has_failed, ..io });
+        self.ended.extend(io.filter(|io| io.is_odd(to)));
+    }
+
+    /// Returns the odd I/Os of a run that is known up to `end`, in the order of their issue.
+    pub(super) fn finish(mut self, end: Instant) -> Vec<OddIo> {
+        self.ended.extend(self.in_flight.into_values().filter(|io| io.is_odd(end)));
+        self.ended.sort_by_key(|io| io.issued);
+        self.ended
+    }
+}

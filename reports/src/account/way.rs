@@ -1,0 +1,134 @@
+//! Tells the facts on the way to a violation from its *bystanders*, where no ballot has failed.
+
+use super::facts::{Fact, Kind, Role};
+use super::observer::RunRecord;
+use super::{Finding, Names, SECOND, State, Subject};
+use model::Instant;
+use model::history::{Symptom, Violation};
+use text::number::length;
+
+/// An outage that has ended this long before a downtime began has no part in it.
+const EFFECT_MAX: u64 = 60 * SECOND;
+/// The same for a kill or a reset, which can wait for a watchdog or for vdsm.
+const KILL_AFTER_MAX: u64 = 300 * SECOND;
+
+fn is_harm_of_one_host(violation: &Violation) -> bool {
+    matches!(violation.symptom, Symptom::ForbiddenReset | Symptom::ForbiddenKill | Symptom::ForbiddenFailedWrite)
+}
+
+/// Whether a fact may be about a request or a write that another host meets.
+fn can_reach_other_hosts(fact: &Fact) -> bool {
+    use Kind::{Command, Concluded, Fault, LateIo, Manager, Message, Rejoined};
+    // Of the faults without a kind of their own, those with a plural are local: a freeze, or the end of wdmd.
+    matches!(fact.kind, Command | Concluded | LateIo | Manager | Message | Rejoined)
+        || fact.kind == Fault && fact.plural.is_none()
+}
+
+/// Returns the step with which the renewals of a harmed host began to be slow or to fail. `None`: they did not, or an
+/// outage or a freeze explains that.
+fn slow_storage(record: &RunRecord, violation: &Violation, names: Names<'_>) -> Option<Fact> {
+    let host = *violation.hosts.first().filter(|_| is_harm_of_one_host(violation))?;
+    let renewals =
+        record.odd_ios.iter().rev().filter(|io| io.host == host && io.lease.is_none() && io.from() <= violation.at);
+    let mut since = violation.at;
+    let series = renewals.take_while(|io| io.to.after_micros(EFFECT_MAX) >= std::mem::replace(&mut since, io.from()));
+    let (more, first) = series.enumerate().last().filter(|(more, _)| *more > 0)?;
+    let mut faults = record.spans.iter().filter(|span| span.host == host && span.subject().is_none());
+    (!faults.any(|span| span.to >= first.from() && span.from < violation.at)).then(|| {
+        let detail = format!(
+            "Its storage stayed slow or failing: {more} more of the I/Os that renew its leases were late or failed."
+        );
+        first.step(names, None).with_detail(detail)
+    })
+}
+
+/// Returns the facts of a run without those that cannot have led to its violation.
+pub(super) fn facts(record: &RunRecord, violation: &Violation, names: Names<'_>) -> Vec<Fact> {
+    let is_of_other_host = |fact: &Fact| fact.host.is_some_and(|host| !violation.hosts.contains(&host));
+    let has_ended_before = |fact: &Fact, moment: Option<Instant>, pause: u64| {
+        record.spans.iter().any(|span| {
+            (Some(span.host), span.state) == (fact.host, State::NoStorage)
+                && [span.from, span.to].contains(&fact.at)
+                && Some(span.to.after_micros(pause)) < moment
+        })
+    };
+    let down_since = downtime_since(record, violation);
+    let slow_since = slow_storage(record, violation, names).map(|step| step.at);
+    let is_bystander = |fact: &Fact| match violation.symptom {
+        // Only with LVM can one host take the storage from another.
+        _ if !names.0.lvm.is_empty() => false,
+        _ if is_harm_of_one_host(violation) => {
+            is_of_other_host(fact) && !can_reach_other_hosts(fact)
+                || has_ended_before(fact, Some(violation.at), KILL_AFTER_MAX)
+                || has_ended_before(fact, slow_since, EFFECT_MAX)
+        }
+        // The manager reacts to any host, but a third host reaches the owners of a plain lease only by its writes.
+        Symptom::TwoOwnersOnTwoHosts if names.0.vms.is_empty() => {
+            is_of_other_host(fact)
+                && matches!(fact.kind, Kind::PowerLost | Kind::StorageLost | Kind::Reset | Kind::LeasesLost)
+                && !record.facts.iter().any(|late| {
+                    late.kind == Kind::LateIo && late.host == fact.host && (fact.at..=violation.at).contains(&late.at)
+                })
+        }
+        _ => has_ended_before(fact, down_since, EFFECT_MAX),
+    };
+    record.facts.iter().filter(|fact| !is_bystander(fact)).cloned().collect()
+}
+
+/// Returns when the downtime began that has broken the scenario's limit. `None` for other violations.
+fn downtime_since(record: &RunRecord, violation: &Violation) -> Option<Instant> {
+    let downtimes = record.harm.downtimes.iter().filter(|_| violation.symptom == Symptom::ForbiddenDowntime);
+    let own = downtimes.filter(|down| Some(Subject::from(down.it)) == violation.subject && down.from <= violation.at);
+    own.map(|down| down.from).max()
+}
+
+/// Adds what the data say about the chosen steps: the tear behind a late write, the refusal that has prolonged a
+/// downtime, the request behind a kill, and the freeze behind a reset.
+pub(super) fn complete(finding: &mut Finding, record: &RunRecord, violation: &Violation, names: Names<'_>) {
+    let steps = &mut finding.steps;
+    if let Some(step) = slow_storage(record, violation, names) {
+        steps.retain(|step| step.role != Role::OddIo);
+        steps.push(step);
+    }
+    for io in record.odd_ios.iter().filter(|io| io.torn.is_some()) {
+        let is_its_effect = |step: &Fact| {
+            step.host == Some(io.host)
+                && step.role == Role::OddIo
+                && (step.at == io.to || [io.landed, io.torn.map(|torn| torn.at)].contains(&Some(step.at)))
+        };
+        if steps.iter().any(is_its_effect) {
+            // It takes the place of a step about the same landing.
+            steps.insert(0, io.step(names, None));
+        }
+    }
+    if let (Some(since), Some(Subject::Machine(vm))) = (downtime_since(record, violation), violation.subject) {
+        let lease = names.0.vms[usize::from(vm.0)].lease.map(Subject::Lease);
+        let is_refusal = |fact: &&Fact| fact.kind == Kind::Refused && lease.is_some() && fact.subject == lease;
+        if let Some(refusal) =
+            record.facts.iter().filter(is_refusal).rfind(|fact| (since..violation.at).contains(&fact.at))
+        {
+            let detail = format!("{} So this start failed, and the VM had to wait for another.", refusal.detail);
+            steps.retain(|step| step.order() != refusal.order());
+            steps.push(refusal.clone().with_detail(detail.trim_start()));
+        }
+    }
+    if let (Symptom::ForbiddenKill, Some(Subject::Machine(vm))) = (violation.symptom, violation.subject) {
+        let lease = names.0.vms[usize::from(vm.0)].lease.map(Subject::Lease);
+        let is_request = |fact: &&Fact| fact.kind == Kind::Message && lease.is_some() && fact.subject == lease;
+        let is_recent = |fact: &&Fact| (fact.at..=fact.at.after_micros(KILL_AFTER_MAX)).contains(&violation.at);
+        steps.extend(record.facts.iter().filter(is_request).rfind(is_recent).cloned());
+    }
+    if violation.symptom == Symptom::ForbiddenReset {
+        let mut frozen =
+            record.spans.iter().filter(|span| span.state == State::Stalled && violation.hosts.contains(&span.host));
+        if let (Some(span), Some(reset)) =
+            (frozen.find(|span| span.to == violation.at), steps.iter_mut().find(|step| step.is_violation()))
+        {
+            let lasted = length(span.to.micros_since(span.from));
+            reset.detail =
+                format!("The freeze had lasted {lasted}, and a watchdog resets a host that stops serving it.");
+        }
+    }
+    steps.sort_by_key(Fact::order);
+    steps.dedup_by_key(|step| step.order());
+}

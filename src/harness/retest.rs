@@ -1,0 +1,46 @@
+//! Tests a kept trace, for the gate and for `replay --expect`. This adds the search of a world to [`Retest`].
+
+use super::check::{self, SearchOptions};
+use super::supervisor::Supervisor;
+use model::checker::search::Order;
+use scenarios::{CheckPlan, Claim, EngineUnderTest, Retest, Trace};
+
+/// The world of an outdated trace is searched up to so many states, and with so many bytes.
+const STATES: u64 = 500_000;
+const MEMORY: u64 = 2 << 30;
+
+/// Returns the run that decides, and a sentence for each warning.
+pub(crate) fn run(trace: &Trace, engine: &EngineUnderTest, supervisor: &dyn Supervisor) -> (Trace, Vec<String>) {
+    let mut retest = Retest::of(trace, engine, &|| supervisor.may_begin());
+    let (mut searched, mut others) = ("its scenario".to_owned(), Vec::new());
+    if let Some(plan) = trace.scenario.check.as_ref().filter(|_| retest.is_open(trace)) {
+        let Trace { profile, mutant, wanted: only, .. } = retest.run;
+        let plan = &CheckPlan { states: Some(STATES), ..plan.clone() };
+        let options = SearchOptions { order: Order::BreadthFirst, as_written: false, ..SearchOptions::new(1, MEMORY) };
+        let subject = check::Subject { scenario: &trace.scenario, plan, profile, mutant, only };
+        // The simulator may have named another rule for the path than the world watches.
+        let any_rule = |_| check::search(&check::Subject { only: None, ..subject }, &options, supervisor);
+        searched = "no state of its world".to_owned();
+        if let Ok(answer) = check::search(&subject, &options, supervisor).or_else(any_rule) {
+            searched = if answer.stopped.is_some() || answer.found.is_some() {
+                "the first states of its world"
+            } else {
+                "its world"
+            }
+            .to_owned();
+            match answer.trace() {
+                Some(found) => retest.consider(trace, found.clone()),
+                None => others.extend(answer.judged.property.map(|_| answer.judged.why)),
+            }
+        }
+    }
+    others.extend(retest.other.iter().map(|(seed, verdict)| format!("seed {seed}, {verdict}")));
+    let mut warnings = Vec::new();
+    if retest.is_open(trace) {
+        warnings.push(format!("The recorded steps no longer fit the engine. leaselab searched {searched} again, and did not find that failure."));
+        warnings.extend(others.iter().map(|other| format!("Warning: that search found another failure: {other}.")));
+    } else if retest.is_outdated && retest.run.verdict != Claim::Holds {
+        warnings.push("The recorded steps no longer fit the engine, but another run has the failure.".to_owned());
+    }
+    (retest.run, warnings)
+}

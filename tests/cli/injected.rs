@@ -1,0 +1,85 @@
+//! Faults can be injected, answers count them, and the steps name the ones that matter. The files are model-made.
+
+use crate::support::{assert_misuse, folder, json, leaselab_in, read, root, run, unwrapped};
+use std::path::PathBuf;
+
+/// Returns a folder with this file of `tests/data/faults` as `my.toml`.
+fn desk(name: &str) -> PathBuf {
+    let folder = folder(&format!("injected-{name}"));
+    std::fs::copy(root().join(format!("tests/data/faults/{name}.toml")), folder.join("my.toml")).unwrap();
+    folder
+}
+
+fn assert_has(text: &str, parts: &[&str]) {
+    parts.iter().for_each(|part| assert!(unwrapped(text).contains(part), "{part}: {text}"));
+}
+
+#[test]
+fn a_fault_without_effect_gets_its_reason_and_set_mends_that() {
+    let folder = desk("torn-512");
+    for (command, status) in [("simulate my.toml --profile hardened --seeds 4", 3), ("gate my.toml --quick", 1)] {
+        assert_has(&run(&folder, command, status), &["Faults that took effect", "Set sector = 4096"]);
+    }
+    let text =
+        run(&folder, "simulate my.toml --profile hardened --seeds 4 --set sector=4096,power-loss=off,io-error=50", 0);
+    assert!(text.contains(" io-error, ") && text.contains(" torn.") && !text.contains(" power-loss"), "{text}");
+    assert_has(
+        &run(&folder, "what-if my.toml --seeds 2 --set latency=500ms,sector=4096", 0),
+        &[" torn.", "With 1 of the 2 settings: The fault torn", "Set sector = 4096"],
+    );
+    assert_misuse(&leaselab_in(&folder, "simulate my.toml --set torn=often"), &["one_in", "often"]);
+    assert_has(
+        &run(&desk("one-fault"), "simulate my.toml --seed 1", 0),
+        &["switched off slow-io", "mix = \"uniform\""],
+    );
+
+    let text = run(&folder, "simulate my.toml --set sector=4096 --seed 28 --report page.html", 0);
+    assert_has(&text, &["The file names no profile", "Faults that took effect in this run: 1 torn."]);
+    assert_has(&run(&folder, "replay page.html", 0), &["Faults that took effect in this run: 1 torn."]);
+    assert_has(&read(&folder.join("page.html")), &["class='io torn'", "torn write</span>", "version 1 was torn"]);
+}
+
+#[test]
+fn an_event_makes_the_storage_slow_for_a_while() {
+    let folder = desk("slow-period");
+    let slow_ios = |old: &str, new: &str, status| {
+        std::fs::write(folder.join("other.toml"), read(&folder.join("my.toml")).replace(old, new)).unwrap();
+        run(&folder, "simulate other.toml --seed 0 --json out.json", status);
+        json(&folder.join("out.json"))["results"][0]["fired"]["slow-io"].as_u64().unwrap()
+    };
+    assert!(slow_ios("10min", "10min", 0) > 5 * slow_ios("10min", "1min", 0));
+    // No renewal is in time.
+    slow_ios("4s..14s", "25s", 1);
+}
+
+#[test]
+fn harm_is_traced_to_its_own_host_and_time() {
+    let text = run(&desk("frozen-host"), "simulate my.toml --seed 0", 1);
+    assert!(
+        text.contains("The freeze had lasted 59 seconds") && !text.contains("Host B") && !text.contains("tune"),
+        "{text}"
+    );
+    let text = run(&desk("refused-start"), "simulate my.toml --seed 20", 1);
+    assert!(
+        text.contains("So this start failed")
+            && text.contains("`io_timeout = 10`")
+            && !text.contains("lost its storage"),
+        "{text}"
+    );
+    assert_has(&run(&desk("request"), "simulate my.toml --seed 0", 1), &["Host B asked the owner"]);
+    let text = run(&desk("slow-after-a-cut"), "simulate my.toml --seed 0", 1);
+    assert!(!text.contains("lost its storage"), "{text}");
+    assert_has(&text, &["Its storage stayed slow", "`io_timeout = 26`"]);
+    let text = run(&desk("reinstalled-host"), "simulate my.toml --seed 11", 1);
+    assert_has(&text, &["Why it happened. The mount", "Give all hosts `io_timeout = 19`"]);
+    assert_has(
+        &run(&desk("crashes"), "gate my.toml --quick", 1),
+        &["no live host has owned it", "known flaw", "No lease had a second owner"],
+    );
+}
+
+#[test]
+fn readme_shows_its_file() {
+    let (readme, file) = (read(&root().join("README.md")), read(&root().join("examples/three-faults.toml")));
+    assert!(file.contains(readme.split("```toml\n").nth(1).unwrap().split("```").next().unwrap()));
+}
