@@ -36,7 +36,8 @@ impl Gate {
         Gate { depth: Depth::Quick, ..self }
     }
 
-    /// Adds settings such as `io_timeout=15,no_path_retry=24`, as `--set` does.
+    /// Adds settings such as `io_timeout=15,no_path_retry=24`, as `--set` does. The scenario keeps its
+    /// expectations: if it expects a violation that no longer shows, the result is undecided.
     pub fn set(mut self, settings: impl Into<String>) -> Gate {
         self.settings.push(settings.into());
         self
