@@ -16,8 +16,11 @@ const TEXT: u32 = 0o100_644;
 /// The folders that are links into `/usr`.
 const MERGED: [&str; 4] = ["bin", "sbin", "lib", "lib64"];
 /// Parts of the packages that would only cost memory, or time at each boot.
-const NEEDLESS: [&str; 11] = [
+const NEEDLESS: [&str; 13] = [
     "usr/share/",
+    // The guests need only `tc` of iproute2. Their `ip` is that of busybox.
+    "usr/bin/ip",
+    "usr/sbin/ip",
     "usr/bin/python",
     "usr/lib/python",
     "usr/lib/x86_64-linux-gnu/gconv",
@@ -36,7 +39,7 @@ const MODULES: &str =
     "crc32c_generic crct10dif_generic crc64_rocksoft_generic virtio_pci virtio_net virtio_console dm_mod";
 const MODULES_OF_ROLES: [(&str, &str); 2] = [
     ("host", "sd_mod sg iscsi_tcp scsi_dh_alua dm_multipath dm_service_time i6300esb nfsv3 nfsv4"),
-    ("array", "virtio_blk target_core_iblock iscsi_target_mod nfsd"),
+    ("array", "virtio_blk target_core_iblock iscsi_target_mod nfsd ext4 ifb sch_ingress sch_plug cls_u32 act_mirred"),
 ];
 
 macro_rules! files {
