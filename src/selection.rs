@@ -24,7 +24,8 @@ const SCENARIO_MAX: usize = 32 << 20;
 pub(crate) enum Kind {
     /// Scenarios to simulate.
     Stories,
-    /// Scenarios with a `[check]` part, whose states are searched completely.
+    /// Scenarios with a `[check]` part, whose states are searched completely. Any other that the user names is accepted,
+    /// too, because worlds can be derived from it.
     Worlds,
     /// Both.
     Any,
@@ -39,16 +40,11 @@ impl Kind {
     pub(crate) fn require(self, scenario: Scenario) -> Result<Scenario, Misuse> {
         const STORY: &str = "a scenario to simulate";
         const WORLD: &str = "a small cluster in which to try every order of events (a file with a [check] part)";
-        if self.accepts(&scenario) {
+        if self != Kind::Stories || self.accepts(&scenario) {
             return Ok(scenario);
         }
-        // `verb` is the command that would accept the scenario.
-        let (expected, found, verb) = match self {
-            Kind::Stories | Kind::Any => (STORY, WORLD, "check"),
-            Kind::Worlds => (WORLD, STORY, "simulate"),
-        };
         Err(Misuse::new(format_args!(
-            "{}: expected {expected}, found {found}. To run this one: leaselab {verb} {}",
+            "{}: expected {STORY}, found {WORLD}. To run this one: leaselab check {}",
             scenario.file,
             word(&scenario)
         )))
@@ -87,10 +83,9 @@ pub(crate) fn print_warnings(lines: impl Iterator<Item = String>) {
 /// searches that are not marked as long.
 pub(crate) fn read(words: &[String], kind: Kind) -> Result<Vec<Scenario>, Misuse> {
     if words.is_empty() {
-        let short = |world: &Scenario| world.check.as_ref().is_some_and(|check| !check.long);
         return Ok(match kind {
             Kind::Stories | Kind::Any => catalogue(),
-            Kind::Worlds => worlds().into_iter().filter(short).collect(),
+            Kind::Worlds => worlds().into_iter().filter(is_short).collect(),
         });
     }
     let mut found = Vec::new();
@@ -107,8 +102,14 @@ pub(crate) fn read(words: &[String], kind: Kind) -> Result<Vec<Scenario>, Misuse
         } else if path.is_dir() {
             let folder = load_folder(path)?.into_iter().filter(|scenario| kind.accepts(scenario)).collect::<Vec<_>>();
             if folder.is_empty() {
-                let part = if kind == Kind::Worlds { "with" } else { "without" };
-                return Err(Misuse::new(format_args!("{word}: expected scenarios {part} a [check] part, found none")));
+                let (part, hint) = if kind == Kind::Worlds {
+                    ("with", ". --derive-worlds searches the others")
+                } else {
+                    ("without", "")
+                };
+                return Err(Misuse::new(format_args!(
+                    "{word}: expected scenarios {part} a [check] part, found none{hint}"
+                )));
             }
             found.extend(folder);
         } else if path.exists() || word == "-" {
@@ -117,6 +118,10 @@ pub(crate) fn read(words: &[String], kind: Kind) -> Result<Vec<Scenario>, Misuse
             // Results name a scenario without the extension of its file.
             reads::note(&file);
             found.push(kind.require(load_file(&file)?)?);
+        } else if let family @ [_, ..] = &family_of_worlds(word)[..]
+            && kind != Kind::Stories
+        {
+            found.extend_from_slice(family);
         } else if is_template(word) {
             return Err(Misuse::new(format_args!(
                 "{word} is a template, from which you first write a scenario file: `leaselab scenario new {word} -o \
@@ -159,6 +164,15 @@ pub(crate) fn runnable(
         }
     }
     Ok((runnable, left_out))
+}
+
+/// Returns the short worlds whose names begin with `check-WORD-`.
+fn family_of_worlds(word: &str) -> Vec<Scenario> {
+    worlds().into_iter().filter(|world| is_short(world) && world.name.starts_with(&format!("check-{word}-"))).collect()
+}
+
+fn is_short(world: &Scenario) -> bool {
+    world.check.as_ref().is_some_and(|check| !check.long)
 }
 
 /// Suggests the name of the catalogue that was probably meant, as the end of an error. Empty if no name is similar.
@@ -210,7 +224,7 @@ fn load_file(path: &Path) -> Result<Scenario, Misuse> {
 
 /// Returns the generated scenario or the sequence with this name.
 pub(crate) fn made_from_name(name: &str) -> Option<Scenario> {
-    generated_named(name).or_else(|| sequences::named(name))
+    generated_named(name).or_else(|| scenarios::generated_world_named(name)).or_else(|| sequences::named(name))
 }
 
 /// Returns the options of `simulate` that draw the series to which a generated scenario belongs.

@@ -9,6 +9,7 @@
 
 mod advice;
 mod aftermath;
+mod assumptions;
 mod ballots;
 mod facts;
 mod headlines;
@@ -18,6 +19,7 @@ mod observer;
 mod odd_ios;
 mod outage;
 mod periods;
+mod requests;
 mod rules;
 mod spans;
 mod steps;
@@ -32,6 +34,7 @@ pub use advice::advice;
 #[doc(hidden)]
 pub use advice::{advice_for_lvm, longest_reconnect, surviving_io_timeout, tune_command};
 pub use aftermath::aftermath;
+pub use assumptions::BrokenAssumption;
 pub use ballots::{BallotPicture, PictureCell, PictureRow};
 pub use facts::Fact;
 pub(crate) use facts::{Kind, Narrator, Place};
@@ -108,6 +111,8 @@ pub struct Account {
     pub spans: Vec<Span>,
     /// The torn, late and failed I/Os of the daemons in that time.
     pub odd_ios: Vec<OddIo>,
+    /// What has taken the run beyond the fault model before its violation.
+    pub broken_assumption: Option<BrokenAssumption>,
     /// The times in which a VM, a volume or a lease could not work.
     pub downtimes: Vec<model::harm::Downtime>,
     /// The hosts that have booted before the verdict.
@@ -191,6 +196,10 @@ impl Account {
         let origin = run.run.map_or(Origin::Recorded, |run| run.head().origin());
         let booted = observer.narrator.booted.iter().copied().collect();
         let not_judged = crate::excuses::sentence(&observer.excused, case.wanted, 1).filter(|_| verdict.holds());
+        let broken_assumption = match verdict {
+            Verdict::Violated(violation) => observer.assumptions.behind(violation, &case.setup),
+            _ => None,
+        };
         let record = match verdict {
             Verdict::Violated(violation) if violation::lasts(violation.property, &case.setup) => {
                 let new_observer = || {
@@ -226,6 +235,7 @@ impl Account {
         together::merge_steps(&mut finding.steps, Names(&case.setup), &record);
         let ballot = failed_ballot.map(|failure| failure.picture(&finding.steps));
         finding.lead.splice(..0, aftermath::origin_sentence(origin, case));
+        finding.lead.extend(broken_assumption.map(BrokenAssumption::text));
         finding.lead.extend(not_judged);
         finding.lead.extend(added_from.map(|at| aftermath::added_sentences(origin, case, &record.clock.time(at))));
         let observer::RunRecord { clock, mut facts, spans, odd_ios, harm, end, .. } = record;
@@ -240,6 +250,7 @@ impl Account {
             facts,
             spans,
             odd_ios,
+            broken_assumption,
             downtimes: harm.downtimes,
             booted,
             ballot,

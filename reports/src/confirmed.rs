@@ -9,7 +9,7 @@ use model::history::Property;
 use scenarios::{Claim, ProfileName, Scenario, Trace};
 use serde::Deserialize;
 
-/// The results for each release. The first file has all findings, the other files only those with two owners or
+/// The results for each release. The first file has all findings, the other files only some with two owners or
 /// two writers, and the last one also those of the scenarios that need sanlock 5.
 const FILES: [&str; 3] =
     [include_str!("confirmed/3.8.5.json"), include_str!("confirmed/3.9.5.json"), include_str!("confirmed/5.1.1.json")];

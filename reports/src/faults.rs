@@ -72,3 +72,22 @@ fn obstacle(scenario: &Scenario, profile: ProfileName, fault: Fault, wish: Fault
         _ => return None,
     })
 }
+
+/// Returns the manual's table of what can become of an I/O.
+pub fn io_document() -> String {
+    use sim_disk::IoFault;
+    let mut text = "| fault | fault model | in a scenario |\n|---|---|---|\n".to_owned();
+    for fault in IoFault::ALL {
+        let scope = fault.assumption().map_or("within".to_owned(), |number| format!("beyond (A{number})"));
+        let keys = Fault::ALL.iter().filter(|it| it.io_faults().contains(fault)).map(|it| format!("`{it}`"));
+        let varied = match fault {
+            IoFault::LateGhost => Some("`ghost-lands` with `beyond = true`"),
+            IoFault::AfterError => Some("`late-write` with `lands = \"after-error\"`"),
+            IoFault::Twice => Some("`late-write` with `lands = \"twice\"`"),
+            _ => None,
+        };
+        let keys: Vec<_> = varied.map(str::to_owned).into_iter().chain(keys).collect();
+        text += &format!("| {} | {scope} | {} |\n", fault.words(), keys.join(", "));
+    }
+    text
+}

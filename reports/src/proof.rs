@@ -2,9 +2,12 @@
 //! world leaves out. The terminal, the page and JSON all take it from here.
 
 mod cluster;
+mod derived;
 mod words;
 
 pub use cluster::describe_cluster;
+#[doc(hidden)]
+pub use derived::{Derivation, WorldExtent, WorldSearch};
 
 use crate::account::rule;
 use crate::results::{CampaignVerdict, CheckResult};
@@ -51,9 +54,15 @@ pub struct Proof {
     pub without_effect: Vec<String>,
     /// The releases of sanlock for which the proof does not hold, if it is one about `hardened`.
     pub releases: Vec<OtherRelease>,
+    /// All searches, if this is the deciding one among the worlds of an ordinary scenario.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub derived: Option<Derivation>,
     /// Whether the search has seen all states, and none has broken a rule.
     #[serde(skip)]
     is_proved: bool,
+    /// Whether the world has only the orders with few interruptions.
+    #[serde(skip)]
+    pub has_few_orders: bool,
     /// What [`describe_cluster`] says about the world.
     #[serde(skip)]
     pub cluster: String,
@@ -74,6 +83,8 @@ impl Proof {
             left_out: Vec::new(),
             without_effect: Vec::new(),
             releases: Vec::new(),
+            derived: None,
+            has_few_orders: false,
             is_proved: judged.verdict == CampaignVerdict::Holds,
             cluster: String::new(),
             untested: Vec::new(),

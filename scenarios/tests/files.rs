@@ -102,7 +102,7 @@ fn mistakes_in_a_world_to_be_checked_are_told_like_all_others() {
     check_world(
         "jitter = true",
         "x.toml:8: [check] jitter: expected one of the keys world, acquires, crashes, late_writes, errors, torn_blocks, \
-         broken, shared, conversions, silent_hosts, residue, states, long, followed, unique, without, found an unknown key",
+         broken, shared, conversions, silent_hosts, residue, interruptions, walks, states, long, followed, unique, without, found an unknown key",
     );
     check_world("without = [\"memory\", \"completion\"]", "read");
     check_world(

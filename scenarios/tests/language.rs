@@ -83,7 +83,11 @@ fn places(key: &Key) -> Vec<Place> {
     let place = |before: &str, others: &[(&'static str, &str)]| Place::new(before, &heading, others);
     match key.table {
         "" => vec![Place::new("", "", &[])],
-        FAULT => vec![Place::new("", "[faults.cut]", &[]), Place::new("", "[faults.torn]", &[])],
+        FAULT => vec![
+            Place::new("", "[faults.cut]", &[]),
+            Place::new("", "[faults.torn]", &[]),
+            Place::new("", "[faults.late-write]", &[]),
+        ],
         "cluster" if key.key == "lvm" => vec![place(LVM, &[])],
         "cluster" => vec![place("", &[]), place("[check]\nworld = 'leases'", &[])],
         "event" => vec![place("", &[("after", "'grant'"), ("do", "'power-loss'")])],

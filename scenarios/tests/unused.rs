@@ -50,18 +50,26 @@ fn a_key_that_anything_uses_is_not_named() {
 }
 
 #[test]
-fn a_fault_beside_check_names_the_key_that_does_its_job() {
-    for (world, fault, advice) in [
-        (BALLOTS, "torn", "Use torn_blocks under [check]"),
-        (BALLOTS, "late-write", "Use late_writes under [check]"),
-        (BALLOTS, "power-loss", "Use crashes under [check]"),
-        (BALLOTS, "slow-io", "always has this fault"),
-        (BALLOTS, "kill-wdmd", "a file without [check]"),
-        ("check.world = 'leases'\n", "kill-daemon", "Use daemon_kills under [check]"),
-        (LVM, "cut", "Use fault_kinds = [\"cut\"] under [check]"),
+fn a_fault_beside_check_counts_or_is_named() {
+    for (world, fault) in [
+        (BALLOTS, "late-write]"),
+        (BALLOTS, "power-loss]"),
+        (BALLOTS, "slow-io]\nlasts = '20s'"),
+        ("check.world = 'leases'\n", "kill-daemon]"),
+        (LVM, "cut]"),
     ] {
-        let said = parse(&format!("{world}[faults.{fault}]")).without_effect().concat();
-        assert!(said.starts_with(&format!("[faults.{fault}] has no effect")) && said.contains(advice), "{said}");
+        let with_fault = parse(&format!("{world}[faults.{fault}"));
+        assert_eq!(with_fault.without_effect().concat(), "");
+        assert_ne!(with_fault.check, parse(world).check, "{fault}");
+    }
+    for (lines, advice) in [
+        ("[faults.slow-io]", "always has this fault"),
+        ("[faults.kill-wdmd]", "a file without [check]"),
+        ("[faults.late-write]\nonly = 'hardened'", "a file without [check]"),
+        ("[[event]]\nat = '1s'\nhost = 'A'\ndo = 'power-loss'", "Use [faults.power-loss]"),
+    ] {
+        let said = parse(&format!("{BALLOTS}{lines}")).without_effect().concat();
+        assert!(said.contains("has no effect") && said.contains(advice), "{said}");
     }
 }
 

@@ -5,7 +5,7 @@
 mod output;
 mod root_causes;
 
-use crate::harness::check::{Answer, CheckerChoice, SearchOptions, Subject, releases, search};
+use crate::harness::check::{Answer, CheckerChoice, FileSubject, NO_CONTEST, SearchOptions, Subject, releases, search};
 use crate::progress::Progress;
 use output::brief_text;
 pub(crate) use output::verbose_text;
@@ -38,10 +38,13 @@ use std::time::Duration;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
-    /// Scenario files with a `[check]` part, folders, or built-in ones (leaselab list worlds); by default the built-in
-    /// ones that are not marked as long
+    /// Scenario files, folders, or built-in ones (leaselab list worlds; `paxos` stands for each check-paxos-*). From a
+    /// file without a `[check]` part, small worlds are derived. By default the built-in worlds that are not marked as long
     #[arg(value_name = "SCENARIO")]
     scenarios: Vec<String>,
+    /// Also derive worlds from the files of a folder that have no `[check]` part
+    #[arg(long, requires = "scenarios")]
+    derive_worlds: bool,
     /// The simulated sanlock: sanlock_3_8_5, sanlock_5_1, or by default hardened, which is sanlock with leaselab's
     /// fixes. Scenarios without leases take without_leases
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
@@ -195,7 +198,14 @@ impl Changes {
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let changes = Changes::of(arguments)?;
     let (worlds, skipped) = select_worlds(arguments)?;
-    let selected = plans_of(worlds, &changes)?;
+    let scenarios = worlds.iter().map(|world| world.with_behaviours(&changes.behaviours).map_err(Misuse::new));
+    let scenarios = scenarios.collect::<Result<Vec<_>, _>>()?;
+    let (mutant, only, reductions) = (arguments.mutant(), arguments.property, &changes.reductions[..]);
+    let subjects: Vec<_> = scenarios
+        .iter()
+        .map(|scenario| FileSubject { scenario, profile: arguments.profile_of(scenario), mutant, only, reductions })
+        .collect();
+    let selected = subjects.iter().map(FileSubject::main_world).collect::<Result<Vec<_>, _>>()?;
     if let Some(address) = arguments.serve {
         return serve(&selected, arguments, address, screen);
     }
@@ -218,10 +228,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let only_sums_up = screen.is_quiet && selected.len() > 1;
     let (mut judged, mut steps, mut scope) = (Vec::new(), Vec::new(), Scope::default());
     let mut ways_to_repeat = Vec::new();
-    for (scenario, plan) in &selected {
-        let (profile, mutant) = (arguments.profile_of(scenario), arguments.mutant());
-        let subject = Subject { scenario, plan, profile, mutant, only: arguments.property };
-        let mut answer = search(&subject, &search_options, &Progress::of_steps(screen.is_quiet))?;
+    for subject @ FileSubject { scenario, profile, .. } in subjects {
+        let mut answer = subject.search(&search_options, &Progress::of_steps(screen.is_quiet))?;
         let is_plain_hardened = profile == ProfileName::Hardened && mutant.is_none() && changes == Changes::default();
         if is_plain_hardened && answer.judged.verdict == CampaignVerdict::Holds {
             answer.proof.releases =
@@ -245,7 +253,6 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
 
     scope.skipped = skipped;
-    let scenarios: Vec<Scenario> = selected.into_iter().map(|(scenario, _)| scenario).collect();
     sum_up(&judged, &scenarios, &scope, &run_files, arguments, screen)?;
     let outputs = outputs.describing(&judged, |index| {
         let (profile, trace, again) = &ways_to_repeat[index];
@@ -323,7 +330,7 @@ fn explain_missing_files(judged: &[CheckResult], arguments: &Arguments, screen: 
 /// Prints the result of one search. `again` is the command that reproduces its violation.
 fn print_answer(
     answer: &Answer,
-    subject: &Subject<'_>,
+    subject: &FileSubject<'_>,
     again: &str,
     detail: Detail,
     screen: &mut Screen,
@@ -338,8 +345,12 @@ fn print_answer(
 
 /// Returns the scenarios to search, and those that are skipped because they do not fit the profile.
 fn select_worlds(arguments: &Arguments) -> Result<(Vec<Scenario>, Vec<Skipped>), Misuse> {
-    selection::runnable(&arguments.scenarios, Kind::Worlds, |world| {
+    let kind = if arguments.derive_worlds { Kind::Any } else { Kind::Worlds };
+    selection::runnable(&arguments.scenarios, kind, |world| {
         let profile = arguments.profile_of(world);
+        if world.check.is_none() && !FileSubject::new(world, profile).has_contest() {
+            return Some(Skipped::new(world, profile, NO_CONTEST.to_owned()));
+        }
         // Of the catalogue, a world must also say what it expects under the profile.
         let fits = if arguments.scenarios.is_empty() {
             world.profiles().any(|possible| possible == profile)
@@ -349,18 +360,6 @@ fn select_worlds(arguments: &Arguments) -> Result<(Vec<Scenario>, Vec<Skipped>),
         let possible = || world.profiles().map(ProfileName::id).collect::<Vec<_>>().join(" or ");
         (!fits).then(|| Skipped::new(world, profile, format!("the world is for {}", possible())))
     })
-}
-
-/// Returns each scenario with its plan, after the `changes`.
-fn plans_of(worlds: Vec<Scenario>, changes: &Changes) -> Result<Vec<(Scenario, CheckPlan)>, Misuse> {
-    let mut selected = Vec::new();
-    for scenario in worlds {
-        let scenario = scenario.with_behaviours(&changes.behaviours).map_err(Misuse::new)?;
-        let plan = scenario.check.as_ref().expect("only worlds are selected").without_reductions(&changes.reductions);
-        let plan = plan.map_err(|what| Misuse::new(format_args!("--no-reduction: {what}")))?;
-        selected.push((scenario, plan));
-    }
-    Ok(selected)
 }
 
 /// Runs `check --serve`: opens stateright's Explorer for the one selected scenario, until the user interrupts. Returns

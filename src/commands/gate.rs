@@ -48,6 +48,9 @@ pub(crate) struct Arguments {
     /// Make fewer runs, in about an eighth of the time. Use this while you work, and leave it out in CI
     #[arg(long)]
     quick: bool,
+    /// Also model-check each named scenario that has no `[check]` part, as `leaselab check FILE` does
+    #[arg(long, requires = "scenarios", conflicts_with = "sanlock")]
+    derive_worlds: bool,
     #[command(flatten)]
     settings: SettingOptions,
     #[command(flatten)]

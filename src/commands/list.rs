@@ -66,6 +66,8 @@ enum Table {
     Messages,
     /// The excuses for which a check does not judge something
     Excuses,
+    /// What can become of an I/O
+    IoFaults,
     /// What sanlock does wrong, and what helps
     WeakPoints,
     /// The findings that real daemons confirm
@@ -329,6 +331,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             Table::Bugs => documents::bugs(&all()),
             Table::Capabilities => documents::capabilities(&all()),
             Table::Vms => documents::virtual_machines(&catalogue()),
+            Table::IoFaults => reports::faults::io_document(),
             Table::Excuses => reports::excuses::document(),
             Table::WeakPoints => reports::weak_points::document(),
             Table::Confirmed => reports::confirmed::document(),

@@ -48,7 +48,11 @@ pub(crate) fn print_advice(
     let mut why = remedies.why(scenario);
     if remedies.cause.is_none() && remedies.weak_points().is_empty() {
         fixes.clear();
-        why.extend(longer.map(|command| format!("\nTo look longer for the cause: {command}")));
+        why.extend(
+            longer
+                .filter(|_| account.broken_assumption.is_none())
+                .map(|command| format!("\nTo look longer for the cause: {command}")),
+        );
     }
     paragraph(WHY, &why, screen)?;
     let with_evidence = |remedy: &Remedy| format!("{} {}", remedy.text, remedies.evidence(remedy));

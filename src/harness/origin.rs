@@ -11,6 +11,7 @@ pub(crate) fn is_own(scenario: &Scenario) -> bool {
         || is_canary
         || is_generated(scenario)
         || is_sequence(scenario)
+        || is_generated_world(scenario)
         || has_file_of_catalogue(scenario))
 }
 
@@ -35,6 +36,12 @@ pub(crate) fn is_generated(scenario: &Scenario) -> bool {
     let has_such_a_name = seed_of_generated(&scenario.name).is_some()
         || [generated_template(), generated_template_5()].iter().any(|template| template.name == scenario.name);
     has_such_a_name && scenario.file == scenario.name && !Path::new(&scenario.file).is_file()
+}
+
+pub(crate) fn is_generated_world(scenario: &Scenario) -> bool {
+    scenario.file == scenario.name
+        && scenarios::generated_world_named(&scenario.name).is_some()
+        && !Path::new(&scenario.file).is_file()
 }
 
 fn is_sequence(scenario: &Scenario) -> bool {

@@ -22,18 +22,24 @@ pub struct Gate {
     settings: Vec<String>,
     depth: Depth,
     jobs: usize,
+    derives_worlds: bool,
 }
 
 impl Gate {
     /// Prepares the deep gate for these files, folders, texts or names.
     pub fn new(sources: impl IntoIterator<Item = impl Into<Source>>) -> Gate {
         let sources = sources.into_iter().map(Into::into).collect();
-        Gate { sources, settings: Vec::new(), depth: Depth::Deep, jobs: cores() }
+        Gate { sources, settings: Vec::new(), depth: Depth::Deep, jobs: cores(), derives_worlds: false }
     }
 
     /// Makes fewer runs, as `--quick` does.
     pub fn quick(self) -> Gate {
         Gate { depth: Depth::Quick, ..self }
+    }
+
+    /// Also model-checks each scenario without `[check]`, as [`ModelCheck`](super::ModelCheck) does.
+    pub fn derive_worlds(self) -> Gate {
+        Gate { derives_worlds: true, ..self }
     }
 
     /// Adds settings such as `io_timeout=15,no_path_retry=24`, as `--set` does. The scenario keeps its
@@ -71,8 +77,10 @@ impl Gate {
         let mut warnings = selection::remarks(&scenarios).chain(inputs.warnings()).collect::<Vec<_>>();
         let invocation = Invocation { settings: settings.value(), ..Invocation::default() };
         let named = Selection::named(settings.apply(scenarios)?, self.depth);
-        let (selection, canary) =
-            (Selection { has_settings: invocation.settings.is_some(), ..named }, canary::scenario());
+        let (selection, canary) = (
+            Selection { has_settings: invocation.settings.is_some(), derives_worlds: self.derives_worlds, ..named },
+            canary::scenario(),
+        );
 
         let mut findings =
             minimum::run(&selection, &canary, GateOptions::new(self.depth, self.jobs), &invocation, &Unattended)?;

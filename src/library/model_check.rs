@@ -16,7 +16,8 @@ use scenarios::Ruling;
 /// Tests run side by side, so this is less than the command takes.
 const USUAL_BYTES: u64 = 2 << 30;
 
-/// Tries every order of events in a scenario with `[check]`, as `leaselab check` does. stateright searches the worlds of
+/// Tries every order of events in a small cluster, as `leaselab check` does. From a scenario without `[check]`, it derives
+/// such worlds. stateright searches the worlds of
 /// Disk Paxos and of a contender, and leaselab's own checker the others and those that are too large.
 #[derive(Clone, Debug)]
 #[must_use = "a model check tests nothing until you call `run`"]
@@ -25,17 +26,29 @@ pub struct ModelCheck {
     profile: Option<ProfileName>,
     jobs: usize,
     max_bytes: u64,
+    derives_worlds: bool,
 }
 
 impl ModelCheck {
     /// Prepares the search of this file, folder, text or name.
     pub fn new(source: impl Into<Source>) -> ModelCheck {
-        ModelCheck { source: source.into(), profile: None, jobs: cores(), max_bytes: USUAL_BYTES }
+        ModelCheck {
+            source: source.into(),
+            profile: None,
+            jobs: cores(),
+            max_bytes: USUAL_BYTES,
+            derives_worlds: false,
+        }
     }
 
     /// Chooses the sanlock. The default is the profile that the file names, or else `hardened`.
     pub fn profile(self, profile: ProfileName) -> ModelCheck {
         ModelCheck { profile: Some(profile), ..self }
+    }
+
+    /// Also searches the files of a folder that have no `[check]`.
+    pub fn derive_worlds(self) -> ModelCheck {
+        ModelCheck { derives_worlds: true, ..self }
     }
 
     /// Uses so many threads, and at least one. The default is one for each core.
@@ -53,7 +66,7 @@ impl ModelCheck {
     ///
     /// # Errors
     ///
-    /// If the source is invalid, has no `[check]`, or cannot run under the profile. A violation is no error.
+    /// If the source is invalid, has only one host, or cannot run under the profile. A violation is no error.
     pub fn run(&self) -> Result<Report, Error> {
         self.report().map_err(Error)
     }
@@ -61,17 +74,16 @@ impl ModelCheck {
     fn report(&self) -> Result<Report, Misuse> {
         let given = Given::of(std::slice::from_ref(&self.source))?;
         let worlds = match given.in_memory.first() {
-            Some(scenario) => vec![Kind::Worlds.require(scenario.clone())?],
-            None => selection::read(&given.words, Kind::Worlds)?,
+            Some(scenario) => vec![scenario.clone()],
+            None => selection::read(&given.words, if self.derives_worlds { Kind::Any } else { Kind::Worlds })?,
         };
         let (options, mut findings) = (SearchOptions::of_check(self.jobs, self.max_bytes), Findings::default());
         let mut warnings: Vec<_> =
             selection::remarks(&worlds).chain(selection::left_out(&given.words, &worlds)).collect();
         for scenario in &worlds {
-            let plan = scenario.check.as_ref().expect("only worlds are selected");
             let profile = self.profile.unwrap_or_else(|| scenario.usual_profile());
-            let subject = check::Subject { scenario, plan, profile, mutant: None, only: None };
-            let answer = check::search(&subject, &options, &Unattended)?;
+            let subject = check::FileSubject::new(scenario, profile);
+            let answer = subject.search(&options, &Unattended)?;
             if self.profile.or(scenario.profile).is_none()
                 && profile == ProfileName::Hardened
                 && answer.ruling == Ruling::Holds

@@ -48,7 +48,6 @@ fn results(folder: &Path, arguments: &[&str]) -> (Vec<Value>, Option<i32>) {
 #[test]
 fn bad_arguments_are_told_in_one_line() {
     is_misuse(&["check", "no-such-world"], &["no-such-world", "leaselab list"]);
-    is_misuse(&["check", "power-loss"], &["power-loss.toml", "[check]", "leaselab simulate power-loss"]);
     is_misuse(&["simulate", "check-ballots-2"], &["check-ballots-2.toml", "leaselab check check-ballots-2"]);
     is_misuse(&["check", "check-ballots-2", "--max-memory", "8"], &["--max-memory", "512M"]);
     is_misuse(&["check", "check-ballots-2", "--threads", "0"], &["--threads"]);

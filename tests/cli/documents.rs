@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The pages below `docs/` that have generated parts, and the arguments of `list --markdown` for these parts.
-const GENERATED: [(&str, &[&str]); 11] = [
+const GENERATED: [(&str, &[&str]); 12] = [
+    ("concepts/fault-model.md", &["io-faults"]),
     ("concepts/weak-points.md", &["advice"]),
     ("findings/evidence.md", &["findings", "confirmed"]),
     ("findings/lvm.md", &["two-writers"]),

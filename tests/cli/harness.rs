@@ -110,7 +110,7 @@ fn bad_input_is_an_error() {
         (Gate::new(["[cluster]\nhosts = 0"]).run(), "scenario.toml:2:"),
         (Gate::new(["power-loss"]).set("io_timeout").run(), "--set: expected"),
         (Gate::new([changed]).run(), "found changed fields"),
-        (ModelCheck::new("power-loss").run(), "a [check] part"),
+        (ModelCheck::new("[cluster]\nhosts = 1").run(), "expected two or more hosts"),
     ] {
         let error = result.unwrap_err().to_string();
         assert!(error.contains(part), "{error}");

@@ -1,6 +1,6 @@
 //! Faults can be injected, answers count them, and the steps name the ones that matter. The files are model-made.
 
-use crate::support::{assert_misuse, folder, json, leaselab_in, read, root, run, unwrapped};
+use crate::support::{assert_has, assert_misuse, folder, json, leaselab_in, read, root, run, unwrapped};
 use std::path::PathBuf;
 
 /// Returns a folder with this file of `tests/data/faults` as `my.toml`.
@@ -8,10 +8,6 @@ fn desk(name: &str) -> PathBuf {
     let folder = folder(&format!("injected-{name}"));
     std::fs::copy(root().join(format!("tests/data/faults/{name}.toml")), folder.join("my.toml")).unwrap();
     folder
-}
-
-fn assert_has(text: &str, parts: &[&str]) {
-    parts.iter().for_each(|part| assert!(unwrapped(text).contains(part), "{part}: {text}"));
 }
 
 #[test]
@@ -76,6 +72,27 @@ fn harm_is_traced_to_its_own_host_and_time() {
         &run(&desk("crashes"), "gate my.toml --quick", 1),
         &["no live host has owned it", "known flaw", "No lease had a second owner"],
     );
+}
+
+#[test]
+fn the_steps_have_what_has_acted_and_lack_what_only_looks_alike() {
+    for (file, seed, present, absent) in [
+        ("short-bound", 0, "I-PROG", "no later ballot got past"),
+        ("two-requests", 0, "Host B asked the owner", "Host C asked"),
+        ("harmless-request", 0, "lost its storage", "asked the owner"),
+        ("request-of-program", 2, "and so ended the program", "lost its"),
+        ("request-on-slow-storage", 0, "and so ended the program", "stayed slow"),
+        ("very-slow", 0, "by host A got no answer", "lost its storage"),
+    ] {
+        let text = unwrapped(&run(&desk(file), &format!("simulate my.toml --seed {seed}"), 1));
+        assert!(text.contains(present) && !text.contains(absent), "{file}: {text}");
+    }
+}
+
+#[test]
+fn the_steps_say_why_a_sharer_looked_dead() {
+    let command = "simulate classic-sharer-expires-without-timeout --profile sanlock_5_1 --seed 0 --property I-EX";
+    assert_has(&run(&folder("injected-sharer"), command, 0), &["Host A lost its storage"]);
 }
 
 #[test]

@@ -18,7 +18,7 @@ fn answer_page_and_json_have_the_rules_the_bounds_and_what_is_left_out() {
         "That proves these rules for this cluster",
         "Two hosts never hold the lease at once",
         "2 hosts ask for one lease, once each. They choose its owner by Disk Paxos",
-        "reaches the disk later or never (once)",
+        "a write that times out, and lands later or never (once)",
         "The search leaves out clocks, renewals and watchdogs",
         "sanlock 3.8.5 breaks rule 2 in the same cluster",
     ] {

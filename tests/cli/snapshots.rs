@@ -262,10 +262,13 @@ fn check_counts_the_states_of_a_world_that_holds() {
               3.  When a host gets the lease, the disk names that host as its owner.
 
             Not tested. The search leaves out clocks, renewals and watchdogs (each host is
-            told who is alive); crashes; writes that reach the disk after sanlock has
-            stopped waiting for them; I/O errors; a write that lands in the middle of
-            another host's read; leases that hosts share on purpose; a third host; a second
-            program on a host.
+            told who is alive); crashes; leases that hosts share on purpose; a third host; a
+            second program on a host; a read that times out; a write that times out, and
+            lands later or never; a write that lands, and then times out; an I/O that fails
+            without an effect; a write that lands, and then fails; an I/O that transfers too
+            few bytes; a read that sees its sectors at different moments, in any order; a
+            torn write, which keeps each 512 bytes whole; a write that lands while its host
+            is down.
 
             The proof is about sanlock with leaselab's fixes, and not about one that you can
             install.

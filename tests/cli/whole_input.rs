@@ -60,19 +60,6 @@ fn a_file_in_a_subfolder_is_named() {
 }
 
 #[test]
-fn faults_beside_check_are_not_exercised() {
-    let folder = cases("whole-world");
-    for (command, status) in [("gate", 1), ("gate --quick", 1), ("check", 3)] {
-        let text = run(&folder, &format!("{command} faults-beside-check.toml --json out.json"), status);
-        assert!(text.contains("[faults.late-write]") && text.contains("late_writes"), "{text}");
-        assert_eq!(
-            json(&folder.join("out.json"))["results"].as_array().unwrap().last().unwrap()["verdict"],
-            "not exercised"
-        );
-    }
-}
-
-#[test]
 fn fail_fast_goes_on_after_a_stale_count() {
     let folder = folder("whole-fail-fast");
     let world =

@@ -193,3 +193,9 @@ pub(crate) fn sanlock_5() -> Option<String> {
     }
     Some(program.to_string_lossy().into_owned())
 }
+
+/// Asserts that a text has each part, wherever its lines are broken.
+#[track_caller]
+pub(crate) fn assert_has(text: &str, parts: &[&str]) {
+    parts.iter().for_each(|part| assert!(unwrapped(text).contains(part), "{part}: {text}"));
+}

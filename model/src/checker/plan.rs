@@ -6,6 +6,7 @@
 use crate::manager::{PowerManagement, Unanswered};
 use crate::setup::Host;
 use lease_core::format::LeaseFormat;
+use sim_disk::{IoFault, IoFaults};
 
 /// The kinds of state spaces.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -50,15 +51,15 @@ pub struct BallotPlan {
     pub late_writes: Option<u8>,
     /// Whether a late write of a block may be torn.
     pub torn_blocks: bool,
-    /// How many I/Os may end with an error, whether or not they have taken effect. This, `silent_hosts` and
-    /// `residue` are only for compare-and-write leases.
+    /// How many I/Os may end with an error, whether or not they have taken effect. With a classic lease, a
+    /// read may time out instead.
     pub errors: Option<u8>,
     /// Whether clients may also ask to share the resource.
     pub shared: bool,
     /// Whether clients may convert their holds, in both directions.
     pub conversions: bool,
-    /// Whether a host may stop renewing while its client goes on. That counts as a crash, and needs leases without a
-    /// timeout and hosts without a watchdog.
+    /// Whether a host may stop renewing while its client goes on. That counts as a crash, and needs compare-and-write
+    /// leases without a timeout, and hosts without a watchdog.
     pub silent_hosts: bool,
     /// Whether the search checks I-RESIDUE, too.
     pub residue: bool,
@@ -83,14 +84,31 @@ impl BallotPlan {
         reductions: Reductions::ALL,
     };
 
+    /// Returns the faults of I/O that the fields of this plan stand for.
+    #[doc(hidden)]
+    pub fn io_faults(&self, format: LeaseFormat) -> IoFaults {
+        let (is_late, fails) = (self.late_writes != Some(0), self.errors != Some(0));
+        let all = [
+            (IoFault::Slow, true),
+            (IoFault::LateRead, fails && !format.is_caw()),
+            (IoFault::LateWrite, is_late),
+            (IoFault::Refused, fails),
+            (IoFault::LostAnswer, fails),
+            (IoFault::SplitRead, format.is_caw()),
+            (IoFault::Ghost, is_late && self.crashes != Some(0)),
+            (IoFault::LateGhost, self.broken == Some(BrokenDisk::GhostsForEver)),
+            (IoFault::TornInside, self.torn_blocks),
+        ];
+        all.into_iter().filter(|(_, is_on)| *is_on).map(|(fault, _)| fault).collect()
+    }
+
     /// Checks that the plan fits the kind of lease. `is_watched`: whether any host has a watchdog.
     ///
     /// # Errors
     ///
     /// What was expected, and what was found.
     pub fn check_leases(&self, format: LeaseFormat, is_watched: bool) -> Result<(), (String, String)> {
-        let of_caw =
-            [("errors", self.errors != Some(0)), ("silent_hosts", self.silent_hosts), ("residue", self.residue)];
+        let of_caw = [("silent_hosts", self.silent_hosts)];
         let of_classic = [("torn_blocks", self.torn_blocks), ("broken", self.broken.is_some())];
         let (foreign, needed, found) = match format.is_caw() {
             true => (&of_classic[..], "classic", "compare-and-write"),
@@ -105,6 +123,42 @@ impl BallotPlan {
         }
         Ok(())
     }
+}
+
+/// The field of a [`BallotPlan`] that says how often some faults may happen together.
+#[doc(hidden)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum IoBudget {
+    LateWrites,
+    Errors,
+}
+
+impl IoBudget {
+    /// `None`: no field limits the fault.
+    pub fn of(fault: IoFault) -> Option<IoBudget> {
+        use IoFault::*;
+        match fault {
+            LateRead | Refused | LostAnswer | Short => Some(IoBudget::Errors),
+            LateWrite | LateAnswer | Torn | Ghost | LateGhost | AfterError | Twice | TornInside => {
+                Some(IoBudget::LateWrites)
+            }
+            _ => None,
+        }
+    }
+}
+
+/// What a space without time has apart from its [`BallotPlan`], which cannot grow.
+#[doc(hidden)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct BallotOptions {
+    /// What can become of an I/O. The plan says how often. `None`: [`BallotPlan::io_faults`].
+    pub io_faults: Option<IoFaults>,
+    /// How often another host may act while the last one still awaits an I/O. `None`: any number of times.
+    pub interruptions: Option<u8>,
+    /// Whether the space is sampled by random walks, and not searched.
+    pub is_walked: bool,
 }
 
 /// An assumption about the disk that a space without time breaks.

@@ -41,6 +41,14 @@ pub(super) struct Damage {
 }
 
 impl Damage {
+    /// At the start, the leases that an index has yet to create are not formatted.
+    pub(super) fn new(setup: &Setup) -> Damage {
+        let missing = (0..).zip(&setup.resources).filter(|(_, lease)| setup.is_in_slot_of_index(lease.place));
+        let areas =
+            missing.map(|(lease, _)| (Area::Resource(crate::setup::ResourceIx(lease)), Instant::START)).collect();
+        Damage { areas, indices: BTreeSet::new() }
+    }
+
     /// Notes what an event damages. An action has not been carried out yet, so the disk still has its I/O.
     #[cold]
     pub(super) fn on_event(&mut self, at: Instant, event: &Event, facts: &Facts<'_>) {
@@ -65,7 +73,7 @@ impl Damage {
             }
             Event::Chosen(Action::Rollback { disk } | Action::SplitOff { disk, .. }) => mark(disk, whole(disk)),
             Event::Chosen(Action::Edit { disk, offset, .. }) => self.mark(at, Place { disk, offset }, 1, facts.setup),
-            Event::Overwritten { resource, .. } => self.mark(at, facts.resource(resource).place, 1, facts.setup),
+            Event::Overwritten { resource, .. } => _ = self.areas.insert(Area::Resource(resource), at),
             _ => {}
         }
     }

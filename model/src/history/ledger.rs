@@ -487,7 +487,7 @@ impl Ledger {
             renamed: Vec::new(),
             records: vec![ByHostId::default(); setup.lockspaces.len()],
             joiners: vec![ByHostId::default(); setup.lockspaces.len()],
-            damage: Damage::default(),
+            damage: Damage::new(setup),
             twins: Twins::new(setup),
             real: HostSet::default(),
             are_all_sanlock_5: false,

@@ -32,7 +32,9 @@ impl DecodedWrite {
     /// Decodes the write that an event issues. `None` for any other event.
     pub(super) fn of(event: &Event, facts: &Facts<'_>) -> Option<DecodedWrite> {
         let Event::WriteIssued { host, task, disk, io, offset, length, bytes, .. } = event else { return None };
-        let role = facts.sector_role(*disk, *offset);
+        let formatted =
+            facts.setup.lease_formatted_by(lease_core::api::Place { disk: *disk, offset: *offset }, *length);
+        let role = facts.sector_role(*disk, *offset).filter(|_| formatted.is_none());
         // Outside all areas, the write counts as one sector without a format.
         let kind = role.map_or(SectorKind::Unused, |role| role.kind);
         let lockspace = role.map(|role| match role.area {

@@ -431,6 +431,10 @@ fn parse_ending(words: &mut Words<'_>) -> Result<Ending, String> {
         "lost-answer" => Ending::LostAnswer(words.number("an errno")?),
         "short" => Ending::Short,
         "no-device" => Ending::NoDevice,
-        other => return Err(expected("errno, lost-answer, short, no-device or the end of the line", other)),
+        other => {
+            let stray = Ending::STRAY.iter().find(|ending| ending.stray().is_some_and(|fault| fault.name() == other));
+            let known = "errno, lost-answer, short, no-device, lands-after-error, lands-twice or the end of the line";
+            *stray.ok_or_else(|| expected(known, other))?
+        }
     })
 }

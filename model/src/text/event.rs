@@ -61,7 +61,7 @@ impl fmt::Display for Line<'_> {
                     Completion::Failed(errno) => format!("an I/O fails with errno {errno}"),
                     Completion::NoDevice => "an I/O finds no device".to_string(),
                 };
-                let has_landed_anyway = matches!(ending, sim_disk::Ending::LostAnswer(_));
+                let has_landed_anyway = matches!(ending, sim_disk::Ending::LostAnswer(_)) && ending.stray().is_none();
                 let lost = if has_landed_anyway {
                     format!(" though it landed ({})", EndingWords(*ending).to_string().trim())
                 } else {

@@ -151,6 +151,9 @@ pub(super) struct EndingWords(pub(super) Ending);
 
 impl fmt::Display for EndingWords {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(fault) = self.0.stray() {
+            return write!(f, " {}", fault.name());
+        }
         match self.0 {
             Ending::Done => Ok(()),
             Ending::Refused(errno) => write!(f, " errno {errno}"),

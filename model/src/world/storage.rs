@@ -17,6 +17,7 @@ use crate::xleases::volume::Write;
 use lease_core::api::{DiskId, Input, IoResult, Order, Output, Place, ReadData, Slot, Task, errno};
 use lease_core::format::{Geometry, init};
 use lease_core::numbers::Time;
+use sim_disk::IoFault;
 use sim_disk::{
     Bytes, Completion, Disk, Ending, IoId, Landing, Op, PathId, PathState, Platter, Run, Sampling, SnapshotId, sector,
 };
@@ -53,7 +54,7 @@ pub(super) struct IssuedIo {
 pub(super) enum Ghost {
     /// The daemon has died. The host's kernel still executes the I/O.
     OfDaemon,
-    /// The host has gone down. Within the fault model, the I/O does not land after `latest`.
+    /// The host has gone down, or has had its answer. Within the fault model, the I/O does not land after `latest`.
     OfHost { latest: Instant },
 }
 
@@ -165,7 +166,7 @@ impl Storage {
             Action::Sample { disk, io, sampling } => {
                 self.disk(disk)?.may_sample(io, sampling)?;
                 if let Sampling::Stale { .. } = sampling {
-                    limits.check_fault_model(true, "a read sees the past")?;
+                    limits.check_io_fault(IoFault::Stale)?;
                     return costs(Budget::Damage);
                 }
                 Ok(FREE)
@@ -174,6 +175,9 @@ impl Storage {
             Action::Complete { disk: id, io, ending } => {
                 let disk = self.disk(id)?;
                 disk.may_complete(io, ending)?;
+                if let Some(fault) = ending.stray() {
+                    limits.check_io_fault(fault)?;
+                }
                 // Errors on a path that is not open cost nothing, because the change of the path already counts as a
                 // fault.
                 let is_error = ending != Ending::Done;
@@ -248,7 +252,7 @@ impl Storage {
             return Err(Illegal::Disk(sim_disk::Illegal::PathFailing));
         }
         if let Some(Ghost::OfHost { latest }) = issued.ghost {
-            limits.check_fault_model(at > latest, "a write of a host that went down lands after 8N+W")?;
+            limits.check_io_fault(if at > latest { IoFault::LateGhost } else { IoFault::Ghost })?;
         }
         let ghost = issued.ghost.map(|_| Budget::Ghosts);
         let write = disk.io(io)?;
@@ -263,15 +267,15 @@ impl Storage {
                 is_first_landing.then_some(Budget::Torn)
             }
             Landing::Torn { .. } | Landing::TornTail { .. } => {
-                limits.check_fault_model(true, "a write is torn inside 512 bytes")?;
+                limits.check_io_fault(IoFault::TornInside)?;
                 Some(Budget::Damage)
             }
             Landing::Misdirected { .. } => {
-                limits.check_fault_model(true, "a write goes astray")?;
+                limits.check_io_fault(IoFault::Misdirected)?;
                 Some(Budget::Damage)
             }
             Landing::Rotten { .. } => {
-                limits.check_fault_model(true, "a bit rots")?;
+                limits.check_io_fault(IoFault::Rotten)?;
                 Some(Budget::Damage)
             }
         };
@@ -289,8 +293,11 @@ impl Storage {
             Action::Land { disk, io, landing } => self.land(disk, io, landing),
             Action::Complete { disk, io, ending } => {
                 let completion = self.disk_mut(disk).complete(io, ending).expect("the ending was found possible");
-                let issued = self.ios[usize::from(disk.0)].take(io);
-                let IssuedIo { host, slot, at, .. } = issued.expect("it was found in flight");
+                let table = &mut self.ios[usize::from(disk.0)];
+                let issued @ IssuedIo { host, slot, at, .. } = table.take(io).expect("it was found in flight");
+                if ending.stray().is_some() {
+                    table.put(io, IssuedIo { ghost: Some(Ghost::OfHost { latest: Instant::NEVER }), ..issued });
+                }
                 Event::Completed { host, slot, disk, io, ending, completion, took: now.micros_since(at) }
             }
             Action::Vanish { disk, io } => self.vanish(disk, io),
@@ -538,6 +545,11 @@ impl World {
         let mut event = self.storage.apply(self.now, action);
         self.emit(&event, sink);
         let Event::Completed { host, slot, disk, ref mut completion, .. } = event else {
+            if let Event::Landed { host, disk, offset, length, .. } = event
+                && let Some(resource) = self.setup.lease_formatted_by(Place { disk, offset }, length)
+            {
+                self.emit(&Event::Overwritten { host, resource }, sink);
+            }
             let Event::PathChanged { host, disk, .. } = event else { return None };
             return self.send_held(host, disk, sink).then_some(host);
         };
@@ -705,7 +717,7 @@ fn formatted_platters(setup: &Setup) -> Vec<Platter> {
         let (area, _) = init::rindex(index.geometry, space, index.place.offset, index.max_resources);
         write(index.place.disk, index.place.offset, index.geometry, &area);
     }
-    for resource in &setup.resources {
+    for resource in setup.resources.iter().filter(|resource| !setup.is_in_slot_of_index(resource.place)) {
         let space = &setup.lockspaces[usize::from(resource.lockspace.0)];
         let area = init::resource_as(space.format, resource.geometry, space.name, resource.name, resource.num_hosts);
         write(resource.place.disk, resource.place.offset, resource.geometry, &area);

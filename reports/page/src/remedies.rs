@@ -72,6 +72,7 @@ pub struct Remedies {
     pub two_owners: Option<Count>,
     /// Whether a cause was looked for.
     is_searched: bool,
+    broken_assumption: Option<reports::account::BrokenAssumption>,
     /// The one of `helpful` that changes a program.
     fix: Option<Remedy>,
     /// Those that `cause` blames, or else those that each cause the violation alone.
@@ -125,7 +126,7 @@ impl Remedies {
                 unproved => of_setting(&mut search).or(unproved),
             }
         };
-        Remedies { is_searched: true, ..found.unwrap_or_default() }
+        Remedies { is_searched: true, broken_assumption: account.broken_assumption, ..found.unwrap_or_default() }
     }
 
     /// Whether only the developers of a program can carry a remedy out, and no operator.
@@ -144,7 +145,11 @@ impl Remedies {
 /// has procedures. The other advice says where to look for a cause.
 #[doc(hidden)]
 pub fn general_advice(head: &Trace, account: &Account, has_cause: bool) -> Vec<Advice> {
-    if has_cause { advice_for_lvm(&head.case(), account) } else { advice(&head.case(), account) }
+    if has_cause && account.broken_assumption.is_none() {
+        advice_for_lvm(&head.case(), account)
+    } else {
+        advice(&head.case(), account)
+    }
 }
 
 fn untested(advice: Advice) -> Remedy {

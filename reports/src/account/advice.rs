@@ -20,7 +20,7 @@ pub fn advice(case: &Case<'_>, account: &Account) -> Vec<Advice> {
         Verdict::Violated(violation) => violation.property == Property::Up,
         Verdict::Asserted { .. } => false,
     };
-    let mut all = Vec::new();
+    let mut all = Vec::from_iter(account.broken_assumption.map(|broken| broken.advice()));
     // An incident gets its advice from its logs.
     if is_about_availability
         && !account.is_incident

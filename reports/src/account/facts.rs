@@ -256,8 +256,8 @@ pub(crate) struct Narrator {
     writes: BTreeMap<(DiskId, IoId), Instant>,
     /// The last write whose landing has given a fact, and when it landed.
     late_write: Option<(DiskId, IoId, Instant)>,
-    /// The writes in flight that were aborted.
-    aborted: BTreeSet<(DiskId, IoId)>,
+    /// The writes for which a running daemon no longer waits, each with the words for when it lands.
+    given_up: BTreeMap<(DiskId, IoId), &'static str>,
     /// The last read with each number, if it was one of a compare-and-write lease: its host, and the lease.
     decisive_reads: BTreeMap<(DiskId, IoId), (Host, ResourceIx)>,
     /// The last renewal of each host that has ever joined.
@@ -420,11 +420,11 @@ impl Narrator {
         match event {
             Event::WriteIssued { disk, io, .. } => {
                 self.writes.insert((*disk, *io), at);
-                self.aborted.remove(&(*disk, *io));
+                self.given_up.remove(&(*disk, *io));
                 None
             }
             Event::Aborted { host, disk, io, .. } => {
-                self.aborted.insert((*disk, *io));
+                self.given_up.insert((*disk, *io), "after it was aborted");
                 let role = self.io_role(*host, *disk, self.writes.get(&(*disk, *io)).copied().unwrap_or(at));
                 let fact = Fact::new(Kind::FailedIo, format!("A compare-and-write of {} timed out", names.host(*host)));
                 Some(Fact { role, ..fact }.with_detail("sanlock could not know whether it had reached the disk."))
@@ -446,6 +446,10 @@ impl Narrator {
                 let text = format!("The disk served a read of {name} by {host} in two pieces, cut at sector {cut}");
                 Some(Fact::new(Kind::Fault, text).with_subject(Some(Subject::Lease(lease))))
             }
+            Event::Overwritten { host, resource } if !names.0.indices.is_empty() => {
+                let text = format!("A write of {} formatted {}", names.host(*host), names.lease(*resource));
+                Some(Fact::new(Kind::LateIo, text).with_subject(Some(Subject::Lease(*resource))))
+            }
             Event::Vanished { disk, io } => {
                 self.writes.remove(&(*disk, *io));
                 None
@@ -455,8 +459,9 @@ impl Narrator {
                 let age = at.micros_since(issued);
                 let how = match (intact, ghost) {
                     (false, _) => "in part or damaged".to_owned(),
-                    (true, true) if self.aborted.contains(&(*disk, *io)) => "after it was aborted".to_owned(),
-                    (true, true) => "after its daemon had ended".to_owned(),
+                    (true, true) => {
+                        self.given_up.get(&(*disk, *io)).copied().unwrap_or("after its daemon had ended").to_owned()
+                    }
                     (true, false) if age >= SLOW => format!("{} late", length(age)),
                     (true, false) => return None,
                 };
@@ -466,6 +471,12 @@ impl Narrator {
                 let role = if *intact && !ghost { self.io_role(*host, *disk, issued) } else { Role::OddIo };
                 self.late_write = Some((*disk, *io, at));
                 Some(Fact { role, ..Fact::new(Kind::LateIo, text).with_subject(lease.map(Subject::Lease)) })
+            }
+            Event::Completed { host, disk, io, ending, .. } if ending.stray().is_some() => {
+                self.given_up.insert((*disk, *io), "after its answer");
+                let how = if *ending == sim_disk::Ending::WITH_COPY { "succeeded, but a copy" } else { "failed, but" };
+                let text = format!("A write of {} {how} was still on its way", names.host(*host));
+                Some(Fact { role: Role::OddIo, ..Fact::new(Kind::FailedIo, text) })
             }
             Event::Completed { host, disk, io, completion, took, .. } => {
                 let operation = if self.writes.remove(&(*disk, *io)).is_some() { "write" } else { "read" };

@@ -67,6 +67,7 @@ impl Account {
                 case,
                 &RunRecord {
                     odd_ios: Vec::new(),
+                    requests: Vec::new(),
                     ballots: Default::default(),
                     clock: self.clock,
                     facts,

@@ -1,8 +1,10 @@
 //! Receives the events of a run, and keeps what its account (the headline and the steps for an operator) needs.
 
+use super::assumptions::Assumptions;
 use super::ballots::{BallotLog, Moment};
 use super::facts::{Fact, Kind, Narrator};
 use super::odd_ios::{OddIo, OddIos};
+use super::requests::{HandledRequest, Requests};
 use super::spans::{Span, Spans, State};
 use super::{Clock, Names, SECOND, Subject};
 use lease_core::api::EngineEvent;
@@ -28,6 +30,8 @@ pub struct Observer<'a> {
     spans: Spans,
     ballots: BallotLog,
     odd_ios: OddIos,
+    requests: Requests,
+    pub(super) assumptions: Assumptions,
     meter: HarmMeter,
     /// In the replay of an incident: the renewal whose time of day the logs state. Its `nth` counts down to that
     /// renewal.
@@ -51,6 +55,7 @@ pub(super) struct RunRecord {
     pub(super) facts: Vec<Fact>,
     pub(super) spans: Vec<Span>,
     pub(super) odd_ios: Vec<OddIo>,
+    pub(super) requests: Vec<HandledRequest>,
     /// It ends with the violation.
     pub(super) ballots: BallotLog,
     /// Empty for an incident, whose account has the times of the logs.
@@ -71,6 +76,8 @@ impl<'a> Observer<'a> {
             spans: Spans::default(),
             ballots: BallotLog::default(),
             odd_ios: OddIos::default(),
+            requests: Requests::default(),
+            assumptions: Assumptions::default(),
             meter: case.harm_meter(),
             incident: case.scenario.incident.clone(),
             clock: Clock::Run,
@@ -122,6 +129,7 @@ impl<'a> Observer<'a> {
             facts: self.facts,
             spans,
             odd_ios: self.odd_ios.finish(end.max(self.now)),
+            requests: self.requests.handled,
             ballots: self.ballots,
             end: end.max(self.now),
             healed_at: self.healed_at,
@@ -185,7 +193,10 @@ impl Sink for Observer<'_> {
             self.ballots.follow(self.names.0, Moment { at, place: self.narrator.place }, event);
         }
         self.odd_ios.follow(self.names.0, Moment { at, place: self.narrator.place }, event);
+        self.assumptions.follow(self.names.0, at, event);
+        self.requests.follow(self.names.0, at, event);
         if at < self.keeps_all_from {
+            drop_oldest(&mut self.requests.handled, KEPT);
             drop_oldest(&mut self.odd_ios.ended, KEPT);
         }
         self.meter.follow(at, event, self.names.0);

@@ -32,6 +32,8 @@ pub struct OddIo {
     pub(super) torn: Option<Moment>,
     is_write: bool,
     has_failed: bool,
+    /// Whether its daemon has ended before the answer.
+    is_cut_off: bool,
     /// When all of a write had landed.
     pub(super) landed: Option<Instant>,
 }
@@ -78,7 +80,9 @@ impl OddIo {
             (Oddity::Torn, None) => ("was torn".to_owned(), "Only one part reached the disk.".to_owned()),
             (Oddity::Failed, Some(_)) => ("failed".to_owned(), "It had reached the disk all the same.".to_owned()),
             (Oddity::Failed, None) => ("failed".to_owned(), String::new()),
-            (Oddity::Late, _) if self.to == Instant::NEVER => ("got no answer".to_owned(), String::new()),
+            (Oddity::Late, _) if self.to == Instant::NEVER || self.is_cut_off => {
+                ("got no answer".to_owned(), String::new())
+            }
             (Oddity::Late, _) => (format!("took {}", after(self.to)), String::new()),
         };
         let Moment { at, place } = self.torn.unwrap_or(self.issued);
@@ -103,7 +107,17 @@ impl OddIos {
                 let (to, torn, landed) = (Instant::NEVER, None, None);
                 self.in_flight.insert(
                     (disk, io),
-                    OddIo { host, to, issued: now, lease, torn, is_write, has_failed: false, landed },
+                    OddIo {
+                        host,
+                        to,
+                        issued: now,
+                        lease,
+                        torn,
+                        is_write,
+                        has_failed: false,
+                        is_cut_off: false,
+                        landed,
+                    },
                 );
             }
             Event::Chosen(Action::Land { landing, .. }) => {
@@ -126,6 +140,13 @@ impl OddIos {
                     Completion::Read(_) | Completion::Written | Completion::Failed(sim_disk::MISCOMPARE)
                 );
                 self.end((disk, io), now.at, !has_worked);
+            }
+            // The disk drops the reads of a daemon that ends, without an event for each.
+            Event::Down { host, .. } | Event::DaemonDown { host } => {
+                let is_dropped = |io: &OddIo| io.host == host && !io.is_write;
+                let dropped = self.in_flight.values().filter(|io| is_dropped(io) && io.is_odd(now.at));
+                self.ended.extend(dropped.map(|io| OddIo { to: now.at, is_cut_off: true, ..*io }));
+                self.in_flight.retain(|_, io| !is_dropped(io));
             }
             Event::Aborted { disk, io, .. } => self.end((disk, io), now.at, true),
             Event::Vanished { disk, io } => self.end((disk, io), now.at, false),

@@ -2,9 +2,11 @@
 
 use super::facts::{Fact, Kind, Role};
 use super::observer::RunRecord;
+use super::requests::HandledRequest;
 use super::{Finding, Names, SECOND, State, Subject};
 use model::Instant;
 use model::history::{Symptom, Violation};
+use model::setup::Host;
 use text::number::length;
 
 /// An outage that has ended this long before a downtime began has no part in it.
@@ -24,10 +26,18 @@ fn can_reach_other_hosts(fact: &Fact) -> bool {
         || fact.kind == Fault && fact.plural.is_none()
 }
 
+fn share_a_host_id(names: Names<'_>, one: Host, other: Host) -> bool {
+    let ids = |host: Host| names.0.hosts[usize::from(host.0)].memberships.iter().map(|it| (it.lockspace, it.host_id));
+    ids(one).any(|id| ids(other).any(|it| it == id))
+}
+
 /// Returns the step with which the renewals of a harmed host began to be slow or to fail. `None`: they did not, or an
 /// outage or a freeze explains that.
 fn slow_storage(record: &RunRecord, violation: &Violation, names: Names<'_>) -> Option<Fact> {
     let host = *violation.hosts.first().filter(|_| is_harm_of_one_host(violation))?;
+    if request_behind(record, violation, names).is_some() {
+        return None;
+    }
     let renewals =
         record.odd_ios.iter().rev().filter(|io| io.host == host && io.lease.is_none() && io.from() <= violation.at);
     let mut since = violation.at;
@@ -42,6 +52,37 @@ fn slow_storage(record: &RunRecord, violation: &Violation, names: Names<'_>) -> 
     })
 }
 
+/// Returns the request that has ended the program whose kill or downtime is the violation, and the fact about its
+/// sending. `None`: there is none, or the owner has also lost its leases.
+fn request_behind<'a>(
+    record: &'a RunRecord,
+    violation: &Violation,
+    names: Names<'_>,
+) -> Option<(&'a HandledRequest, &'a Fact)> {
+    let ended =
+        if violation.symptom == Symptom::ForbiddenKill { violation.at } else { downtime_since(record, violation)? };
+    let lease = match violation.subject? {
+        Subject::Machine(vm) => Subject::Lease(names.0.vms[usize::from(vm.0)].lease?),
+        other => other,
+    };
+    let is_recent = |at: Instant| (at..=at.after_micros(KILL_AFTER_MAX)).contains(&ended);
+    let handled = record.requests.iter().rfind(|it| Subject::Lease(it.lease) == lease && is_recent(it.at))?;
+    let is_other_end = |fact: &Fact| {
+        matches!(fact.kind, Kind::LeasesLost | Kind::PowerLost | Kind::Reset)
+            && fact.host == Some(handled.owner)
+            && (handled.request.answered..=ended).contains(&fact.at)
+    };
+    let is_later_hold =
+        |span: &super::Span| span.subject() == violation.subject && handled.at < span.from && span.from < ended;
+    if record.facts.iter().any(is_other_end) || record.spans.iter().any(is_later_hold) {
+        return None;
+    }
+    let wanted = (Kind::Message, Some(handled.request.sender), Some(lease));
+    let is_sending =
+        |fact: &&Fact| (fact.kind, fact.host, fact.subject) == wanted && fact.at <= handled.request.answered;
+    Some((handled, record.facts.iter().rfind(is_sending)?))
+}
+
 /// Returns the facts of a run without those that cannot have led to its violation.
 pub(super) fn facts(record: &RunRecord, violation: &Violation, names: Names<'_>) -> Vec<Fact> {
     let is_of_other_host = |fact: &Fact| fact.host.is_some_and(|host| !violation.hosts.contains(&host));
@@ -54,6 +95,15 @@ pub(super) fn facts(record: &RunRecord, violation: &Violation, names: Names<'_>)
     };
     let down_since = downtime_since(record, violation);
     let slow_since = slow_storage(record, violation, names).map(|step| step.at);
+    if let Some((handled, _)) = request_behind(record, violation, names) {
+        let subjects = [violation.subject, Some(Subject::Lease(handled.lease))];
+        let is_on_way = |fact: &&Fact| {
+            subjects.contains(&fact.subject) && fact.role == Role::Other
+                || fact.at >= handled.at
+                    && (down_since.is_some() || fact.host == Some(handled.owner) && fact.role == Role::Other)
+        };
+        return record.facts.iter().filter(is_on_way).cloned().collect();
+    }
     let is_bystander = |fact: &Fact| match violation.symptom {
         // Only with LVM can one host take the storage from another.
         _ if !names.0.lvm.is_empty() => false,
@@ -62,9 +112,13 @@ pub(super) fn facts(record: &RunRecord, violation: &Violation, names: Names<'_>)
                 || has_ended_before(fact, Some(violation.at), KILL_AFTER_MAX)
                 || has_ended_before(fact, slow_since, EFFECT_MAX)
         }
-        // The manager reacts to any host, but a third host reaches the owners of a plain lease only by its writes.
+        // The manager reacts to any host, but a third host reaches the owners of a plain lease only by its writes, or
+        // by leaving its host id to one of them.
         Symptom::TwoOwnersOnTwoHosts if names.0.vms.is_empty() => {
             is_of_other_host(fact)
+                && !fact
+                    .host
+                    .is_some_and(|host| violation.hosts.iter().any(|owner| share_a_host_id(names, host, *owner)))
                 && matches!(fact.kind, Kind::PowerLost | Kind::StorageLost | Kind::Reset | Kind::LeasesLost)
                 && !record.facts.iter().any(|late| {
                     late.kind == Kind::LateIo && late.host == fact.host && (fact.at..=violation.at).contains(&late.at)
@@ -112,11 +166,9 @@ pub(super) fn complete(finding: &mut Finding, record: &RunRecord, violation: &Vi
             steps.push(refusal.clone().with_detail(detail.trim_start()));
         }
     }
-    if let (Symptom::ForbiddenKill, Some(Subject::Machine(vm))) = (violation.symptom, violation.subject) {
-        let lease = names.0.vms[usize::from(vm.0)].lease.map(Subject::Lease);
-        let is_request = |fact: &&Fact| fact.kind == Kind::Message && lease.is_some() && fact.subject == lease;
-        let is_recent = |fact: &&Fact| (fact.at..=fact.at.after_micros(KILL_AFTER_MAX)).contains(&violation.at);
-        steps.extend(record.facts.iter().filter(is_request).rfind(is_recent).cloned());
+    if let Some((_, asked)) = request_behind(record, violation, names) {
+        steps.retain(|step| step.kind != Kind::Message);
+        steps.push(asked.clone().with_detail("The owner's sanlock found that request, and so ended the program."));
     }
     if violation.symptom == Symptom::ForbiddenReset {
         let mut frozen =

@@ -1,9 +1,10 @@
 //! Describes the world of a search in whole sentences: its subject, its faults and its limits.
 
 use model::checker::faults::PlannedFault;
-use model::checker::plan::{BallotPlan, BrokenDisk, Plan};
+use model::checker::plan::{BallotPlan, BrokenDisk, IoBudget, Plan};
 use model::setup::Setup;
 use scenarios::{CheckPlan, Scenario};
+use sim_disk::{IoFault, IoFaults};
 use text::number::counted;
 
 /// Says what the hosts of a world do, and which faults may happen. `check` is the scenario's plan, or a changed copy.
@@ -41,8 +42,10 @@ pub fn describe_cluster(scenario: &Scenario, check: &CheckPlan, setup: &Setup) -
             counted(u64::from(plan.faults), "fault")
         ),
     };
-    let faults: Vec<String> =
-        PlannedFault::all_of(&check.plan).into_iter().map(|fault| fault_words(fault, &check.plan)).collect();
+    let faults = match check.plan {
+        Plan::Ballots(plan) => ballot_faults(plan, scenario.io_faults_of_world()),
+        plan => PlannedFault::all_of(&plan).into_iter().map(|fault| uncounted_fault_words(fault).to_owned()).collect(),
+    };
     if faults.is_empty() {
         return subject;
     }
@@ -67,24 +70,31 @@ fn election(plan: &BallotPlan, hosts: &str, is_compare_and_write: bool) -> Strin
     format!("Here, {hosts} ask for one lease, {how_often}. {method} Their reads and writes may finish in any order.")
 }
 
-/// Names a fault as an item of a list. In a world of ballots, that includes how often it may happen.
-fn fault_words(fault: PlannedFault, plan: &Plan) -> String {
+/// Names the faults of a world of ballots as items of a list, with how often they may happen.
+fn ballot_faults(plan: BallotPlan, of_io: IoFaults) -> Vec<String> {
     let limited = |most: Option<u8>, words: &str| match most {
-        None => format!("{words} (any number of times)"),
-        Some(1) => format!("{words} (once)"),
-        Some(times) => format!("{words} (up to {times} times)"),
+        Some(0) => None,
+        None => Some(format!("{words} (any number of times)")),
+        Some(1) => Some(format!("{words} (once)")),
+        Some(times) => Some(format!("{words} (up to {times} times)")),
     };
-    match (fault, plan) {
-        (PlannedFault::Crash, Plan::Ballots(plan)) => limited(plan.crashes, "a host crashes and comes back"),
-        (PlannedFault::LateWrite, Plan::Ballots(plan)) => {
-            limited(plan.late_writes, "one write at a time times out, and reaches the disk later or never")
-        }
-        (PlannedFault::Error, Plan::Ballots(plan)) => limited(plan.errors, "a read or write fails"),
-        (PlannedFault::BrokenDisk, Plan::Ballots(BallotPlan { broken: Some(broken), .. })) => {
-            broken_disk_words(*broken).to_owned()
-        }
-        _ => uncounted_fault_words(fault).to_owned(),
-    }
+    let either = |budget| {
+        of_io
+            .iter()
+            .filter(|fault| IoBudget::of(*fault) == Some(budget))
+            .map(IoFault::words)
+            .collect::<Vec<_>>()
+            .join(", or ")
+    };
+    let all = [
+        limited(plan.crashes, "a host crashes and comes back"),
+        limited(plan.late_writes, &either(IoBudget::LateWrites)),
+        limited(plan.errors, &either(IoBudget::Errors)),
+        of_io.contains(IoFault::SplitRead).then(|| IoFault::SplitRead.words().to_owned()),
+        plan.silent_hosts.then(|| uncounted_fault_words(PlannedFault::SilentHost).to_owned()),
+        plan.broken.map(|broken| broken_disk_words(broken).to_owned()),
+    ];
+    all.into_iter().flatten().collect()
 }
 
 fn broken_disk_words(broken: BrokenDisk) -> &'static str {
@@ -98,7 +108,6 @@ fn broken_disk_words(broken: BrokenDisk) -> &'static str {
 
 fn uncounted_fault_words(fault: PlannedFault) -> &'static str {
     match fault {
-        PlannedFault::TornBlock => "only a part of a late write reaches the disk",
         PlannedFault::SilentHost => "sanlock stops while its program goes on",
         PlannedFault::Jitter => "the hosts' clocks do not tick at the same moment",
         PlannedFault::SlowIo => "a read or write takes longer than its timeout",

@@ -15,6 +15,9 @@ impl Proof {
 
     /// Says who has found a violation, and how.
     pub fn finder_line(&self) -> String {
+        if let Some(derived) = &self.derived {
+            return derived.table() + &derived.warnings();
+        }
         let checker = self.checker_as_subject();
         format!("{checker} has found this by trying the possible orders of events in a small cluster.\n")
     }
@@ -32,7 +35,14 @@ impl Proof {
     }
 
     fn method(&self) -> String {
-        let extent = if self.is_proved { "every possible order" } else { "many orders" };
+        if let Some(derived) = &self.derived {
+            return format!("{}The rest is about one of these worlds. {}\n\n", derived.table(), self.cluster);
+        }
+        let extent = match (self.is_proved, self.has_few_orders) {
+            (true, false) => "every possible order",
+            (true, true) => "a bounded set of orders",
+            (false, _) => "many orders",
+        };
         format!(
             "{} has tried {extent} of events in a small cluster. A state is one situation that the cluster can reach. \
              {}\n\n",
@@ -46,7 +56,9 @@ impl Proof {
         if properties.is_empty() {
             return "The search has looked only for internal errors of the lease code.\n\n".to_owned();
         }
-        let mut text = if self.is_proved {
+        let mut text = if self.is_proved && self.has_few_orders {
+            "These rules hold within that bound:\n".to_owned()
+        } else if self.is_proved {
             "That proves these rules for this cluster:\n".to_owned()
         } else {
             "That is no proof. It has only found no case that breaks one of these rules:\n".to_owned()
@@ -58,10 +70,12 @@ impl Proof {
     }
 
     fn untested_text(&self) -> String {
-        let mut text = format!("Not tested. The search leaves out {}.\n", self.left_out.join("; "));
+        let subject = if self.derived.is_some() { "That world" } else { "The search" };
+        let mut text = format!("Not tested. {subject} leaves out {}.\n", self.left_out.join("; "));
         for sentence in self.untested.iter().chain(&self.without_effect) {
             let _ = writeln!(text, "{sentence}");
         }
+        text.extend(self.derived.iter().map(super::Derivation::warnings));
         text
     }
 
@@ -74,6 +88,7 @@ impl Proof {
         for OtherRelease { version, broken, command } in &self.releases {
             let result = match broken {
                 Some(property) => format!("breaks {} in the same cluster. To see how", self.name_of(*property)),
+                None if self.derived.is_some() => "was not searched in all of these worlds. To do that".to_owned(),
                 None => format!(
                     "was not proved, because its search stopped after {} states. To go on",
                     grouped(OtherRelease::STATES)

@@ -6,7 +6,9 @@ use crate::mount::Mount;
 use crate::random::Range;
 use crate::site::SiteTable;
 use model::checker::contender::ContenderPlan;
+use model::checker::plan::BallotOptions;
 use model::setup::{DISKS_MAX, HostSet, LOCKSPACES_MAX};
+use sim_disk::Ending;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Extras {
@@ -18,6 +20,12 @@ pub struct Extras {
     pub(crate) site: SiteTable,
     /// Set in `world = "contender"`. `CheckPlan::plan` then says what the paths of that world do in the simulator.
     pub contender: Option<ContenderPlan>,
+    /// The rest of `world = "ballots"`.
+    pub ballots: BallotOptions,
+    /// With which answer a write of `[faults.late-write]` stays in flight. `None`: it lands before its answer.
+    pub stray_ending: Option<Ending>,
+    /// The index in the script of each event whose write lands twice.
+    pub repeated_writes: [Option<u16>; REPEATED_WRITES_MAX],
     /// The hosts to which the file gives a `name`.
     pub named_hosts: HostSet,
     /// How long a host needs to use each storage again when it is back. `None`: no time.
@@ -30,6 +38,7 @@ pub struct Extras {
 }
 
 pub const SLOW_PERIODS_MAX: usize = 16;
+pub const REPEATED_WRITES_MAX: usize = 8;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SlowPeriod {

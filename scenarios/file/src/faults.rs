@@ -11,6 +11,7 @@
 use crate::profile::ProfileName;
 use crate::random::{RandomStream, Range};
 use model::setup::HostSet;
+use sim_disk::IoFault;
 use std::fmt;
 
 /// What triggers a fault. All but timed faults happen once in a given number of occasions.
@@ -41,6 +42,8 @@ struct Row {
 enum Scope {
     Within,
     Beyond,
+    /// That of its [`IoFault`].
+    OfDisk,
 }
 
 /// What a scenario must have for a fault to happen.
@@ -92,23 +95,23 @@ macro_rules! faults {
 // some time, says so. `leaselab list` and `leaselab explain` print the comment above the row.
 faults! {
     /// An I/O takes `lasts`, which is longer than usual. If it is short enough, it does no harm.
-    SlowIo = "slow-io", Io, Within, lasts: Range::millis(200, 9_000);
+    SlowIo = "slow-io", Io, OfDisk, lasts: Range::millis(200, 9_000);
     /// An I/O takes as long as its host's io_timeout: exactly, or up to `lasts` less or more.
-    NearTimeout = "near-timeout", Io, Within, lasts: Range::millis(0, 1_000);
+    NearTimeout = "near-timeout", Io, OfDisk, lasts: Range::millis(0, 1_000);
     /// A write lands `lasts` after its issue and completes even later, so it has timed out by then.
-    LateWrite = "late-write", Io, Within, lasts: Range::secs(10, 200);
+    LateWrite = "late-write", Io, OfDisk, lasts: Range::secs(10, 200);
     /// An I/O takes effect soon, but completes `lasts` after its issue. The result of a read is stale by then.
-    LateAnswer = "late-answer", Io, Within, lasts: Range::secs(10, 200);
+    LateAnswer = "late-answer", Io, OfDisk, lasts: Range::secs(10, 200);
     /// An I/O fails without an effect.
-    IoError = "io-error", Io, Within;
+    IoError = "io-error", Io, OfDisk;
     /// A write takes effect, but completes with an error.
-    LostAnswer = "lost-answer", Io, Within;
+    LostAnswer = "lost-answer", Io, OfDisk;
     /// An I/O transfers fewer bytes than requested.
-    ShortIo = "short-io", Io, Within;
+    ShortIo = "short-io", Io, OfDisk;
     /// A read of many sectors samples them in two parts, the second one as late as `lasts` after its issue.
-    SplitRead = "split-read", Io, Within, lasts: Range::millis(50, 5_000);
+    SplitRead = "split-read", Io, OfDisk, lasts: Range::millis(50, 5_000);
     /// A write of a 4096-byte sector lands in two parts, the second one `lasts` later or never.
-    Torn = "torn", Io, Within, lasts: Range::millis(1, 30_000);
+    Torn = "torn", Io, OfDisk, lasts: Range::millis(1, 30_000);
     /// The path of one host hangs for `lasts`.
     CutOne = "cut", Timed, Within, lasts: Range::secs(5, 200);
     /// The paths of all hosts hang for `lasts`.
@@ -149,13 +152,13 @@ faults! {
     /// A client survives SIGKILL for `lasts`, because it is in an uninterruptible sleep.
     SlowDeath = "slow-death", Client, Within, lasts: Range::secs(1, 120);
     /// A read returns old content, which has been overwritten since.
-    StaleRead = "stale-read", Io, Beyond;
+    StaleRead = "stale-read", Io, OfDisk;
     /// A write lands with one wrong bit.
-    Rot = "rot", Io, Beyond;
+    Rot = "rot", Io, OfDisk;
     /// A write lands in the wrong place.
-    Misdirect = "misdirect", Io, Beyond;
+    Misdirect = "misdirect", Io, OfDisk;
     /// A write lands in two parts, which may be split at any byte, even within a block of 512 bytes.
-    TornInside = "torn-inside", Io, Beyond, lasts: Range::millis(1, 30_000);
+    TornInside = "torn-inside", Io, OfDisk, lasts: Range::millis(1, 30_000);
     /// From now on, a host reads and writes its own copy of the disk.
     SplitDisk = "split", Timed, Beyond;
     /// A disk gets back the content that it had `lasts` ago.
@@ -209,11 +212,11 @@ faults! {
     /// What a host reports to the manager at this moment arrives again after `lasts`.
     RepeatReport = "repeat-report", Timed, Within, needs: Vms, lasts: Range::secs(3_600, 3_600);
     /// A compare-and-write lands, but is never answered, so its host aborts it.
-    CawUnanswered = "caw-unanswered", Io, Within, needs: Caw;
+    CawUnanswered = "caw-unanswered", Io, OfDisk, needs: Caw;
     /// A compare-and-write never reaches the disk, so its host aborts it.
-    CawLost = "caw-lost", Io, Within, needs: Caw;
+    CawLost = "caw-lost", Io, OfDisk, needs: Caw;
     /// A compare-and-write times out, and its abort is lost. It reaches the disk up to 30 s later.
-    CawLandsLate = "caw-lands-late", Io, Beyond, needs: Caw;
+    CawLandsLate = "caw-lands-late", Io, OfDisk, needs: Caw;
     /// A host loses power, and another host marks it dead while it is off. It boots after `lasts`.
     Fence = "fence", Timed, Within, lasts: Range::secs(20, 300);
     /// lvmlockd is killed. Its volumes stay active. It starts again after `lasts`, if its host still runs.
@@ -284,7 +287,38 @@ impl Fault {
 
     /// Returns whether the fault is beyond the fault model.
     pub const fn beyond(self) -> bool {
-        matches!(ROWS[self.index()].scope, Scope::Beyond)
+        match ROWS[self.index()].scope {
+            Scope::Within => false,
+            Scope::Beyond => true,
+            Scope::OfDisk => self.io_faults()[0].assumption().is_some(),
+        }
+    }
+
+    /// Returns what the fault makes of an I/O of sanlock, if it lasts as long as usual. Empty: it is no fault of I/O.
+    #[doc(hidden)]
+    pub const fn io_faults(self) -> &'static [IoFault] {
+        match self {
+            Fault::SlowIo => &[IoFault::Slow],
+            Fault::NearTimeout | Fault::CutOne | Fault::CutAll => {
+                &[IoFault::LateRead, IoFault::LateWrite, IoFault::LateAnswer]
+            }
+            Fault::LateWrite | Fault::CawLost => &[IoFault::LateWrite],
+            Fault::LateAnswer => &[IoFault::LateRead, IoFault::LateAnswer],
+            Fault::CawUnanswered => &[IoFault::LateAnswer],
+            Fault::CawLandsLate => &[IoFault::AfterError],
+            Fault::IoError | Fault::ReadsFail | Fault::WritesFail => &[IoFault::Refused],
+            Fault::PathFails | Fault::Revoke => &[IoFault::Refused, IoFault::LostAnswer],
+            Fault::LostAnswer => &[IoFault::LostAnswer],
+            Fault::ShortIo => &[IoFault::Short],
+            Fault::SplitRead => &[IoFault::SplitRead],
+            Fault::Torn => &[IoFault::Torn],
+            Fault::GhostLands => &[IoFault::Ghost],
+            Fault::TornInside => &[IoFault::TornInside],
+            Fault::Rot => &[IoFault::Rotten],
+            Fault::Misdirect => &[IoFault::Misdirected],
+            Fault::StaleRead => &[IoFault::Stale],
+            _ => &[],
+        }
     }
 
     /// Returns whether the fault needs virtual machines.

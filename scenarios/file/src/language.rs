@@ -31,7 +31,7 @@ pub use crate::formula::timers;
 use crate::random::Range;
 use std::sync::LazyLock;
 pub use tables::SECTIONS;
-use usage::{Need, RUNS};
+use usage::Need;
 pub use usage::{Role, Usage};
 pub use verbs::{Group, HostKey, Verb, verbs};
 
@@ -187,7 +187,8 @@ pub fn keys() -> Vec<Key> {
 
 /// Returns the row of a fault's table, which is a key of `[faults]`.
 pub(crate) fn row_of_fault(fault: Fault) -> Row {
-    let (missing, usage) = (Missing::Means("the fault does not happen"), usage::fault(RUNS).needs(Need::JudgedFault));
+    let (missing, usage) =
+        (Missing::Means("the fault does not happen"), usage::fault(usage::ALL).needs(Need::JudgedFault));
     Row { key: fault.id(), kind: Kind::Table(FAULT), missing, usage, meaning: fault.words() }
 }
 

@@ -36,6 +36,7 @@
 
 mod areas;
 mod cast;
+mod created;
 mod events;
 mod hosts;
 mod keys;
@@ -76,6 +77,8 @@ type Read<T> = Result<T, BadScenario>;
 /// EIO: the error of all I/O on a failing path.
 const EIO: u16 = 5;
 
+const WITHOUT_BEYOND: &str = "none: this fault breaks an assumption of all leases (leaselab explain beyond)";
+
 impl Scenario {
     /// Reads a scenario file that is in UTF-8.
     ///
@@ -114,7 +117,8 @@ impl Scenario {
         }
         let story = opening_comment(text);
         let mut reader = Reader::file(source)?;
-        let scenario = read_scenario(&mut reader, name, file, text, story)?;
+        let mut scenario = read_scenario(&mut reader, name, file, text, story)?;
+        crate::world::faults::add_all(&mut scenario);
         reader.finish()?;
         // Traces and parts of campaigns contain the text and are compared by it, so the stored text is the one before
         // the translation.
@@ -165,6 +169,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         false => lvm::read_volumes(reader, groups, release, &lockspaces, &mut hosts, &storages)?,
     };
     let indices = areas::read_indices(reader, geometry, &lockspaces, &resources)?;
+    created::add_leases(text, &indices, geometry, &mut resources);
     // No state space has a resource index, and only some have machines, volume groups or a second disk.
     if has_check && !indices.is_empty() {
         return Err(reader.error(0, "[[index]]", "none in a scenario for model checking", "one"));
@@ -200,8 +205,9 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
     })?;
     extras.site = reader.table("site", SiteTable::read)?;
     extras.forbidden.kills_allowed_on = hosts_among(reader, "kills_allowed_on", &expect.kills_allowed_on, &hosts)?;
+    let (latency, mix, faults) =
+        reader.table("faults", |table| read_faults(table, beyond, &hosts, has_vms, &lvm, &mut extras))?;
     manager.settings.extras = extras;
-    let (latency, mix, faults) = reader.table("faults", |table| read_faults(table, beyond, &hosts, has_vms, &lvm))?;
 
     // The hosted engine and the pool. The pool moves the leases of machines into its `xleases` volume.
     let plans = Plans {
@@ -497,6 +503,7 @@ fn read_faults(
     hosts: &[HostPlan],
     has_vms: bool,
     lvm: &LvmPlan,
+    extras: &mut Extras,
 ) -> Read<ReadFaults> {
     let latency = table.durations_or_default("latency")?;
     let mixes = [("uniform", Mix::Uniform), ("swarm", Mix::Swarm), ("turns", Mix::Turns)];
@@ -515,8 +522,7 @@ fn read_faults(
             return Err(table.error(name.at, "", expected, format!("{:?}{}", name.value, near.unwrap_or_default())));
         };
         if fault.beyond() && !beyond {
-            let found = "none: this fault breaks an assumption of all leases (leaselab explain beyond)";
-            return Err(table.error(name.at, "", "beyond = true under [expect]", found));
+            return Err(table.error(name.at, "", "beyond = true under [expect]", WITHOUT_BEYOND));
         }
         if fault.is_about_vms() && !has_vms {
             return Err(table.error(name.at, "", "a [[vm]] in the file for this fault", "none"));
@@ -525,6 +531,12 @@ fn read_faults(
             return Err(table.error(name.at, "", "a [[volume_group]] in the file for this fault", "none"));
         }
         faults.set(fault, Some(read_fault_wish(&mut table, fault, &labels)?));
+        if fault == Fault::LateWrite {
+            extras.stray_ending = table.word_or_default("lands", &crate::strays::LANDS)?;
+            if extras.stray_ending.is_some() && !beyond {
+                return Err(table.error(name.at, "lands", "beyond = true under [expect]", WITHOUT_BEYOND));
+            }
+        }
         table.finish()?;
     }
     Ok((latency, mix, faults))

@@ -3,7 +3,7 @@
 //! The row of each key in [`crate::language`] says where the key has an effect. `--set` writes its values into the text
 //! of the file, so they are found like all others.
 
-mod entries;
+pub(crate) mod entries;
 mod reasons;
 mod words;
 mod worlds;
@@ -109,6 +109,7 @@ impl Account<'_> {
 
 fn is_demand(entry: &Entry<'_>, reason: Reason) -> bool {
     match (entry.row.usage.role, reason) {
+        (_, Reason::AlwaysInWorld) => false,
         // The file itself has replaced the key, or switched off what it is about.
         (_, Reason::OtherProfile(_) | Reason::OwnOfHosts | Reason::NoRecovery) => false,
         (Role::Expectation, _) | (_, Reason::NoFaultKinds) => true,

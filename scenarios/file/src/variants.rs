@@ -19,12 +19,17 @@ struct Leases {
     suffix: &'static str,
     caw: bool,
     timeout: bool,
+    /// Whether clients also share and convert. Only scenarios beyond the fault model get such a variant, because
+    /// generated ones have no such faults.
+    shares: bool,
 }
 
-const KINDS: [Leases; 3] = [
-    Leases { suffix: "+caw", caw: true, timeout: true },
-    Leases { suffix: "+caw-no-timeout", caw: true, timeout: false },
-    Leases { suffix: "+no-timeout", caw: false, timeout: false },
+const KINDS: [Leases; 5] = [
+    Leases { suffix: "+caw", caw: true, timeout: true, shares: false },
+    Leases { suffix: "+caw-no-timeout", caw: true, timeout: false, shares: false },
+    Leases { suffix: "+no-timeout", caw: false, timeout: false, shares: false },
+    Leases { suffix: "+shared", caw: false, timeout: true, shares: true },
+    Leases { suffix: "+caw-shared", caw: true, timeout: true, shares: true },
 ];
 
 /// Returns all variants of the catalogue.
@@ -65,6 +70,7 @@ impl Leases {
             scenario.usual_profile() == ProfileName::Hardened && scenario.expect_hardened == Expected::Holds;
         is_about_leases
             && must_hold
+            && (!self.shares || scenario.beyond && scenario.lvm.is_empty())
             && !scenario.needs_sanlock_5()
             && (!self.caw || has_sectors_of_disk(scenario) && !decays(scenario))
             && (self.timeout || !scenario.run.heal || !hands_host_id_on(scenario))
@@ -88,11 +94,24 @@ impl Leases {
             lockspace.insert("leases".to_owned(), if self.caw { "caw" } else { "classic" }.into());
             lockspace.insert("timeout".to_owned(), self.timeout.into());
         }
+        if self.shares {
+            let_clients_share(&mut file);
+        }
         // Seeds, and what sanlock does, are known only for the scenario itself.
         table_mut(&mut file, "expect").retain(|key, _| matches!(key, "beyond" | "hardened"));
         table_mut(&mut file, "run").insert("profile".to_owned(), ProfileName::Hardened.id().into());
         let (name, text) = (format!("{}{}", scenario.name, self.suffix), format!("# {}\n{file}", scenario.title()));
         Some(Scenario::parse(&name, &name, &text).unwrap_or_else(|error| panic!("{error}")))
+    }
+}
+
+/// Lets half of the random requests share the lease, and the first one of the script.
+fn let_clients_share(file: &mut Table) {
+    table_mut(file, "workload").extend(toml::toml! { shared_one_in = 2  convert_one_in = 3 });
+    let is_acquire =
+        |event: &&mut Table| matches!(event.get("do").and_then(Value::as_str), Some("acquire" | "acquire-on"));
+    if let Some(event) = tables_mut(file, "event").find(is_acquire) {
+        event.extend([("do".to_owned(), "acquire-on".into()), ("mode".to_owned(), "shared".into())]);
     }
 }
 

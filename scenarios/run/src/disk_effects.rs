@@ -34,6 +34,7 @@ const PROBES: &[(&[Fault], Probe)] = &[
     }),
     (&[Fault::ShortIo], |disk| fails(disk, Ending::Short, Completion::Short)),
     (&[Fault::LostAnswer, Fault::CawUnanswered], loses_answer),
+    (&[Fault::LateWrite], strays),
     (&[Fault::GhostLands], lands_ghost),
     (&[Fault::CawLandsLate], lands_aborted_write),
     (&[Fault::CutOne, Fault::CutAll], |disk| blocks(disk, PathState::Hung)),
@@ -134,6 +135,18 @@ fn fails(mut disk: Disk, ending: Ending, answer: Completion) -> Effect {
 fn loses_answer(mut disk: Disk) -> Effect {
     let io = write(&mut disk, Landing::Whole)?;
     Ok(disk.complete(io, Ending::LostAnswer(ERRNO))? == Completion::Failed(ERRNO) && has(&disk, 0, &NEW))
+}
+
+fn strays(mut disk: Disk) -> Effect {
+    let (repeated, failed) = (write(&mut disk, Landing::Whole)?, issue_write(&mut disk)?);
+    let mut works = disk.complete(repeated, Ending::WITH_COPY)? == Completion::Written;
+    works &= disk.complete(failed, Ending::BEFORE_LANDING)? == Completion::Failed(ERRNO);
+    for io in [repeated, failed] {
+        disk.platter_mut(0)?.write(0, &[(1, sector(&OLD))]);
+        disk.land(io, Landing::Whole)?;
+        works &= has(&disk, 0, &NEW);
+    }
+    Ok(works)
 }
 
 fn lands_ghost(mut disk: Disk) -> Effect {

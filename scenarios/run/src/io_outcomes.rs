@@ -16,7 +16,8 @@ use model::setup::{self, Host, HostSet};
 use model::{Action, Illegal, Instant};
 use scenario_file::faults::{Fault, PlannedFault, Trigger};
 use scenario_file::random::Range;
-use scenario_file::scenario::{Area, IoOutcome};
+use scenario_file::scenario::{Area, IoOutcome, extras_of};
+use scenario_file::strays::ending_of_event;
 use sim_disk::{Ending, IoId, Landing, PathState, Sampling, SnapshotId};
 use std::sync::Arc;
 
@@ -336,7 +337,14 @@ fn steps_of_fault(
         }
         Fault::LateWrite if write => {
             let lands = lasts.max(latency);
-            steps_at(cx, write, lands, lands + latency)
+            match extras_of(cx.case.scenario).stray_ending {
+                None => steps_at(cx, write, lands, lands + latency),
+                Some(Ending::WITH_COPY) => stray_steps(cx, (disk, io), Ending::WITH_COPY, latency, lands)?,
+                Some(ending) => {
+                    let answer = cx.dice.fates.within(Range { low: latency, high: lands });
+                    stray_steps(cx, (disk, io), ending, answer, lands)?
+                }
+            }
         }
         Fault::LateAnswer => steps_at(cx, write, latency, lasts.max(latency)),
         Fault::IoError => Steps::new().then(soon, Step::End(Ending::Refused(EIO))),
@@ -399,6 +407,24 @@ fn steps_of_fault(
         _ => return None,
     };
     Some(Steps { fault: Some(fault), ..steps })
+}
+
+/// Returns the steps of a write that gets this ending after `answer`, and lands after `effect`, both in microseconds.
+/// `None`: the write cannot end so.
+fn stray_steps(
+    cx: &Context<'_, impl HasIos>,
+    (disk, io): (DiskId, IoId),
+    ending: Ending,
+    answer: u64,
+    effect: u64,
+) -> Option<Steps> {
+    let (answer, land) = (cx.now.after_micros(answer), Step::Land(Landing::Whole));
+    let before = match ending {
+        Ending::WITH_COPY if is_compare_and_write(cx, disk, io) => return None,
+        Ending::WITH_COPY => Steps::new().then(answer, land),
+        _ => Steps::new(),
+    };
+    Some(before.then(answer, Step::End(ending)).then(cx.now.after_micros(effect), land))
 }
 
 fn is_compare_and_write(cx: &Context<'_, impl HasIos>, disk: DiskId, io: IoId) -> bool {
@@ -465,7 +491,10 @@ fn scripted_outcome(
             // A read covers the whole area of a resource, so it matches both its leader and its blocks.
             (Area::Leader, Some((setup::Area::Resource(_), kind))) => !write || kind == SectorKind::Leader,
             (Area::Block, Some((setup::Area::Resource(_), kind))) => !write || matches!(kind, SectorKind::HostBlock(_)),
-            (Area::Index, None) => cx.case.setup.index_at(disk, start * sector).is_some(),
+            (Area::Index, _) => cx.case.setup.index_at(disk, start * sector).is_some_and(|index| {
+                // A created lease belongs to the index while its whole area is written.
+                record.is_none() || write && sectors * sector == index.geometry.align()
+            }),
             _ => false,
         };
         rule.host == host.0 && rule.write == write && is_in_area && fits
@@ -478,9 +507,13 @@ fn scripted_outcome(
     match rule.fate {
         IoOutcome::Timed { effect, answer } => {
             let effect = cx.dice.script.within(effect);
-            let answer = cx.dice.script.within(answer).max(effect);
+            let answer = cx.dice.script.within(answer);
+            let steps = match ending_of_event(cx.case.scenario, rule.event) {
+                Some(ending) => stray_steps(cx, (disk, io), ending, answer, effect)?,
+                None => steps_at(cx, write, effect, answer.max(effect)),
+            };
             cx.happened[usize::from(rule.event)] = true;
-            Some(steps_at(cx, write, effect, answer))
+            Some(steps)
         }
         IoOutcome::Split { head, tail, answer, .. } => {
             let [head, tail, answer] =
@@ -548,6 +581,8 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasIos>, entry: Entry, index: u32) 
             let plan = &mut cx.actors.ios_mut().plans[index as usize];
             if plan.entry == Some(entry) {
                 plan.next += 1;
+                // Only a stray write has a step after its answer.
+                plan.ghost |= matches!(step, Step::End(_));
                 plan.uncounted = None;
                 let at = plan.steps[usize::from(plan.next)].0;
                 cx.schedule(entry, at);

@@ -58,6 +58,10 @@ pub(crate) fn heal(cx: &mut Simulation<'_>) {
     // Each lease must be granted within the bound, unless there are no clients to ask for it.
     let has_clients = cx.actors.clients.hosts.iter().flat_map(|host| &host.clients).any(|client| client.is_autonomous);
     cx.actors.clients.is_granted.fill(!has_clients && cx.case.setup.lvm.is_empty());
+    // A lease of an index may have been deleted, or never created.
+    for (is_granted, lease) in cx.actors.clients.is_granted.iter_mut().zip(&cx.case.setup.resources) {
+        *is_granted |= cx.case.setup.index_at(lease.place.disk, lease.place.offset).is_some();
+    }
     lvm::users::heal(cx);
     let bound = cx.case.scenario.run.bound.unwrap_or_else(|| usual_bound(cx) + time_for_more_rounds(cx));
     cx.schedule_once(QueuedStep::Bound, cx.now.after_micros(bound));

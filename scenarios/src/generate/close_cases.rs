@@ -342,6 +342,8 @@ impl Author<'_> {
         self.add(declared.on(owner, "spawn").with("process", process));
         let acquire = self.request(declared.later(1), (owner, process), "acquire-on", &cluster.resources[0]);
         self.add(acquire.flag("persistent", true));
+        // The lockspace may be listed between the first declaration and the acquire.
+        self.add(declared.later(2).on(owner, "config").text("setting", "used-by-orphans"));
         self.add(declared.later(answered).on(owner, "leave-child").with("process", process));
         // Only a reset frees such a lockspace.
         self.heals = false;

@@ -35,6 +35,7 @@ pub(crate) mod shrink;
 pub(crate) mod smaller;
 mod vms;
 mod workload;
+pub(crate) mod worlds;
 
 pub use close_cases::close_case_seeds;
 use cluster::Cluster;

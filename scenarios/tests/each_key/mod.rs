@@ -124,6 +124,8 @@ fn keys_to_change(world: Option<&str>) -> Vec<Key> {
     let is_refused = |key: &Key| world.is_none() && of_worlds.clone().any(|section| section.rows.contains(&key.row));
     let mut all = keys();
     all.retain(|key| !key.table.is_empty() && key.row.usage.role != Role::Describes && !is_refused(key));
+    // A world drops a fault with `only`, and names that whole fault.
+    all.retain(|key| world.is_none() || key.key != "only");
     let (of_verbs, mut others): (Vec<_>, Vec<_>) = all.into_iter().partition(|key| key.verb.is_some());
     others.extend(sample(of_verbs, 8));
     others

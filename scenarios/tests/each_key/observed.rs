@@ -64,10 +64,27 @@ impl Observer {
                 all.course.push(format!("{:?}", (outcome.digest, outcome.verdict.property())));
                 continue;
             };
-            let bounds = (check.states, check.unique(profile), check.long, check.followed, check.tick);
+            let bounds = (
+                check.states,
+                check.unique(profile),
+                check.long,
+                check.followed,
+                check.tick,
+                scenario.ballot_options().is_walked,
+            );
             all.course.push(format!("{bounds:?}"));
             let libvirt = scenario.behaviours.libvirt(profile);
-            let input = format!("{:?}", (&case.setup, check.plan, scenario.contender(), libvirt, scenario.lvm.release));
+            let input = format!(
+                "{:?}",
+                (
+                    &case.setup,
+                    check.plan,
+                    scenario.ballot_options(),
+                    scenario.contender(),
+                    libvirt,
+                    scenario.lvm.release
+                )
+            );
             // A world with time refuses some clusters by an assertion.
             let walk = || catch_unwind(AssertUnwindSafe(|| walk_world(scenario, profile))).ok().flatten();
             let walked = self.walks.entry(input).or_insert_with(walk).clone()?;
@@ -82,7 +99,7 @@ fn walk_world(scenario: &Scenario, profile: ProfileName) -> Option<Observed> {
     let setup = Arc::new(Case::new(scenario, profile, 0).setup);
     Some(match (scenario.contender(), scenario.check.as_ref()?.plan) {
         (Some(plan), _) => walk(&Contender::new(&setup, plan), STEPS),
-        (_, Plan::Ballots(plan)) => walk(&Ballots::new(setup, plan).ok()?, STEPS),
+        (_, Plan::Ballots(plan)) => walk(&Ballots::with_options(setup, plan, scenario.ballot_options()).ok()?, STEPS),
         (_, Plan::HostIds(plan)) if setup.hosts.len() == 1 => search(&Timed::host_ids(setup, plan)),
         (_, Plan::HostIds(plan)) => walk(&Timed::host_ids(setup, plan), STEPS),
         (_, Plan::Leases(plan)) => walk(&Timed::leases(setup, plan), STEPS),

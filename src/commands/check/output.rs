@@ -4,7 +4,8 @@
 //! The simulator tries to follow that path, which gives a trace.
 
 use crate::described;
-use crate::harness::check::search::{Answer, Counterexample, PathForm, Subject};
+use crate::harness::check::FileSubject;
+use crate::harness::check::search::{Answer, Counterexample, PathForm};
 use crate::harness::check::stuck::StuckStates;
 use crate::selection::word;
 use model::checker::plan::Plan;
@@ -15,7 +16,7 @@ use reports::outcome;
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use reports::searched::Searched;
 use reports::table::short;
-use scenarios::ProfileName;
+use scenarios::{ProfileName, Scenario};
 use std::fmt::Write as _;
 use text::number::{counted, grouped};
 
@@ -26,12 +27,12 @@ const LAST_STEPS: usize = 30;
 const PURPOSE_OF_PAGE: &str = "To get a page for a browser, on which leaselab looks for the cause and for what helps";
 
 /// Returns the text that `check` always prints about a search. `again` is the command that repeats it.
-pub(super) fn brief_text(answer: &Answer, subject: &Subject<'_>, again: &str) -> String {
+pub(super) fn brief_text(answer: &Answer, subject: &FileSubject<'_>, again: &str) -> String {
     if answer.judged.property.is_some() { violation_text(answer, subject, again) } else { proof_text(answer, subject) }
 }
 
 /// Describes a search that has found no violation: what it proves, and what it does not.
-fn proof_text(answer: &Answer, subject: &Subject<'_>) -> String {
+fn proof_text(answer: &Answer, subject: &FileSubject<'_>) -> String {
     let judged = &answer.judged;
     let mut text = format!("{}.\n", outcome::headline_about(judged, subject.only));
     if let Some(sentence) = outcome::never_happened(judged) {
@@ -50,7 +51,7 @@ fn proof_text(answer: &Answer, subject: &Subject<'_>) -> String {
 }
 
 /// Says how the engine differs from its profile. Empty: it does not.
-fn changes_text(subject: &Subject<'_>) -> String {
+fn changes_text(subject: &FileSubject<'_>) -> String {
     let (behaviours, mut text) = (&subject.scenario.behaviours, String::new());
     if subject.profile == ProfileName::Hardened && !behaviours.without.is_empty() {
         text += &switched_fixes("off", &behaviours.without);
@@ -80,8 +81,14 @@ fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
         (Some(Stop::Memory), _) => {
             "To search further, allow more memory with --max-memory. A limit of `ulimit` counts, too."
         }
+        (Some(Stop::States), _) if answer.proof.derived.is_some() => {
+            "No world of ballots was complete. Search fewer kinds of faults at a time."
+        }
         (Some(Stop::States), _) => "To search further, raise or remove `states` under [check] in the scenario file.",
         (Some(_), _) => "To search further, run it again with more time: no --budget, or a longer one.",
+        (None, CampaignVerdict::Holds) if answer.proof.derived.is_some() => {
+            "These worlds have only a part of the file. `leaselab simulate` runs all of it."
+        }
         (None, CampaignVerdict::Holds) if judged.standing == Expectation::Expected => {
             if !answer.proof.releases.is_empty() || answer.stuck.is_some() {
                 return None;
@@ -105,15 +112,15 @@ fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
 }
 
 /// Describes a violation: what happened, who has found it, and what to do.
-fn violation_text(answer: &Answer, subject: &Subject<'_>, again: &str) -> String {
+fn violation_text(answer: &Answer, subject: &FileSubject<'_>, again: &str) -> String {
     let judged = &answer.judged;
     let account = answer.trace().and_then(|trace| Account::of_run(trace, &|| true).ok());
     let mut text = described::failure(judged, subject.profile, account.as_ref(), again) + "\n";
     text += &changes_text(subject);
     if let Some(found) = &answer.found {
         text += &answer.proof.finder_line();
-        if let PathForm::Trace(_) = found.form {
-            text += meaning_of_times(subject);
+        if let PathForm::Trace(trace) = &found.form {
+            text += meaning_of_times(&trace.scenario);
         } else {
             // The simulator cannot follow the path, so there is no account, and the steps take its place.
             let _ = writeln!(text, "{}", judged.why);
@@ -128,9 +135,11 @@ fn violation_text(answer: &Answer, subject: &Subject<'_>, again: &str) -> String
 }
 
 /// Says why the steps to a violation can all have the same time.
-fn meaning_of_times(subject: &Subject<'_>) -> &'static str {
-    let has_clock = subject.scenario.contender().is_some()
-        || matches!(subject.plan.plan, Plan::HostIds(_) | Plan::Leases(_) | Plan::Machines(_));
+fn meaning_of_times(world: &Scenario) -> &'static str {
+    let has_clock = world
+        .check
+        .as_ref()
+        .is_some_and(|check| matches!(check.plan, Plan::HostIds(_) | Plan::Leases(_) | Plan::Machines(_)));
     if has_clock {
         "In this search, many actions take no time, so several can have the same time above.\n"
     } else {
@@ -138,20 +147,24 @@ fn meaning_of_times(subject: &Subject<'_>) -> &'static str {
     }
 }
 
-fn advice_about_violation(judged: &CheckResult, subject: &Subject<'_>) -> String {
-    let Subject { scenario, profile, mutant, .. } = *subject;
+fn advice_about_violation(judged: &CheckResult, subject: &FileSubject<'_>) -> String {
+    let FileSubject { scenario, profile, mutant, .. } = *subject;
     let with_all_fixes = format!("leaselab check {} --profile hardened", word(scenario));
     let advice = if mutant.is_some() {
         "Nothing needs doing if the deliberate bug has caused this. Search without it to see."
     } else if judged.property.as_deref().and_then(Property::from_id).is_none() {
         "This is a bug of leaselab. Please report it, with the command after \"Again:\"."
-    } else if scenario.beyond {
+    } else if scenario.beyond && (scenario.check.is_some() || !profile.is_sanlock()) {
         "This scenario has a fault that sanlock is not built to survive. Make sure that it cannot happen on your hosts."
     } else if profile == ProfileName::WithoutLeases {
         "This cluster runs without leases, which are meant to prevent this. Use them on your hosts."
     } else if profile == ProfileName::Hardened && !scenario.behaviours.without.is_empty() {
         "Where a fix is off, the simulated sanlock acts as sanlock 3.8.5 does. Search again with all fixes, to see \
          whether they prevent this."
+    } else if profile == ProfileName::Hardened
+        && scenario.hosts.iter().any(|host| host.profile.is_some_and(ProfileName::is_sanlock))
+    {
+        "A [[host]] of this file has its own profile, which lacks leaselab's fixes. Search again without that line."
     } else if profile == ProfileName::Hardened {
         "Keep these steps from happening on your hosts, because leaselab's fixes to sanlock do not prevent them. If \
          you have changed leaselab's own code, look for the bug there first."

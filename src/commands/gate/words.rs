@@ -69,7 +69,12 @@ impl GateCheck<'_> {
                 format!("leaselab replay {} --expect holds{}", quoted(&judged.scenario), invocation.programs)
             }
             // A search has no seed.
-            _ if answer.is_some() => format!("leaselab check {} --profile {profile}{mutant_option}", word(scenario)),
+            _ if answer.is_some() => {
+                let is_only_rule =
+                    answer.as_ref().is_some_and(|answer| answer.proof.rules == [Property::Exclusion.id()]);
+                let only = if is_only_rule { " --property I-EX" } else { "" };
+                format!("leaselab check {} --profile {profile}{only}{mutant_option}", word(scenario))
+            }
             _ if lacks_expected_violation(judged) => {
                 format!("leaselab simulate {} --profile {profile}{mutant_option}", invocation.words(scenario))
             }

@@ -62,7 +62,15 @@ impl<'a> Work<'a> {
             None if is_catalogue => (Selection::catalogue(options.depth), None, Vec::new()),
             None => {
                 let named = Selection::named(select(Kind::Any)?, options.depth);
-                (Selection { has_settings: invocation.settings.is_some(), ..named }, None, Vec::new())
+                (
+                    Selection {
+                        has_settings: invocation.settings.is_some(),
+                        derives_worlds: arguments.derive_worlds,
+                        ..named
+                    },
+                    None,
+                    Vec::new(),
+                )
             }
             Some(programs) => {
                 let (possible, impossible) = sanlock::attach(select(Kind::Stories)?, &programs)?;

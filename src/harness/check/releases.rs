@@ -1,6 +1,7 @@
 //! Finds out whether the releases of sanlock hold in a world in which `hardened` does.
 
-use super::search::{CheckerChoice, SearchOptions, Subject, search};
+use super::FileSubject;
+use super::search::{CheckerChoice, SearchOptions, search};
 use crate::harness::origin::is_own;
 use crate::harness::supervisor::Supervisor;
 use crate::misuse::Misuse;
@@ -14,25 +15,38 @@ use scenarios::{CheckPlan, ProfileName};
 /// Returns each release that breaks a rule in the subject's world, or that was not decided. Without `may_search`, only
 /// the results that the catalogue states count.
 pub(crate) fn not_proved(
-    subject: &Subject<'_>,
+    subject: &FileSubject<'_>,
     options: &SearchOptions,
     supervisor: &dyn Supervisor,
     may_search: bool,
 ) -> Result<Vec<OtherRelease>, Misuse> {
-    let Subject { scenario, only, .. } = *subject;
+    let FileSubject { scenario, only, .. } = *subject;
     let option = only.map(|property| format!(" --property {property}")).unwrap_or_default();
     let mut releases = Vec::new();
     for profile in [ProfileName::Sanlock385, ProfileName::Sanlock51] {
         let command = format!("leaselab check {} --profile {profile}{option}", word(scenario));
-        let is_stated = !is_own(scenario) && only.is_none() && scenario.profiles().any(|stated| stated == profile);
+        let is_stated = scenario.check.is_some()
+            && !is_own(scenario)
+            && only.is_none()
+            && scenario.profiles().any(|stated| stated == profile);
         if is_stated {
             if let Some(witness) = scenario.expected(profile).witnesses().first() {
                 releases.push(OtherRelease::new(profile, Some(witness.property), command));
             }
         } else if may_search && scenario.can_run_under(profile) {
-            let judged = search_nearest(&Subject { profile, ..*subject }, options, supervisor)?;
-            let broken = judged.property.as_deref().and_then(Property::from_id);
-            if broken.is_some() || judged.verdict == CampaignVerdict::Undecided {
+            // Of the derived worlds only one is searched, which need not have the wanted rule.
+            let is_derived = scenario.check.is_none();
+            let judged = search_nearest(
+                &FileSubject { profile, only: only.filter(|_| !is_derived), ..*subject },
+                options,
+                supervisor,
+            )?;
+            let broken = judged
+                .property
+                .as_deref()
+                .and_then(Property::from_id)
+                .filter(|rule| only.is_none_or(|only| only == *rule));
+            if broken.is_some() || is_derived || judged.verdict == CampaignVerdict::Undecided {
                 releases.push(OtherRelease::new(profile, broken, command));
             }
         }
@@ -42,11 +56,12 @@ pub(crate) fn not_proved(
 
 /// Searches the nearest [`OtherRelease::STATES`] states of a world.
 fn search_nearest(
-    subject: &Subject<'_>,
+    subject: &FileSubject<'_>,
     options: &SearchOptions,
     supervisor: &dyn Supervisor,
 ) -> Result<CheckResult, Misuse> {
-    let plan = CheckPlan { states: Some(OtherRelease::STATES), ..subject.plan.clone() };
+    let (world, plan) = subject.main_world()?;
+    let plan = CheckPlan { states: Some(OtherRelease::STATES), ..plan };
     let options = SearchOptions {
         threads: 1,
         order: Order::BreadthFirst,
@@ -55,5 +70,5 @@ fn search_nearest(
         as_written: false,
         ..options.clone()
     };
-    Ok(search(&Subject { plan: &plan, ..*subject }, &options, supervisor)?.judged)
+    Ok(search(&subject.in_world(&world, &plan), &options, supervisor)?.judged)
 }

@@ -44,7 +44,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 const STATERIGHT_STATES: u64 = 500_000;
 
 /// With less memory than this, stateright searches only if the user asks for it.
-const STATERIGHT_MEMORY: u64 = 1 << 30;
+pub(super) const STATERIGHT_MEMORY: u64 = 1 << 30;
 
 /// In how many states of a contender `check` tests that the engine uses nothing that the search erases.
 const TESTED_STATES: u64 = 50_000;
@@ -114,6 +114,8 @@ pub(crate) struct SearchOptions {
     pub(crate) as_written: bool,
     /// Our own search repeats a proof of stateright that has at most so many states, and must agree.
     pub(crate) repeated_states: u64,
+    /// The violations that count as expected, although a search without any is expected, too.
+    pub(crate) accepted: Expected,
 }
 
 impl SearchOptions {
@@ -132,6 +134,7 @@ impl SearchOptions {
             stuck: false,
             as_written: true,
             repeated_states: 0,
+            accepted: Expected::Holds,
         }
     }
 
@@ -181,6 +184,15 @@ pub(crate) struct Answer {
 }
 
 impl Answer {
+    /// Whether the search has ended at a violation behind which two owners may hide.
+    pub(crate) fn has_lesser_violation(&self) -> bool {
+        self.judged.property.as_deref().and_then(Property::from_id).is_some_and(|broken| broken != Property::Exclusion)
+    }
+
+    pub(crate) fn has_two_owners(&self) -> bool {
+        self.judged.property.as_deref() == Some(Property::Exclusion.id())
+    }
+
     /// Returns the path to the violation as a trace. `None` without a violation, or if the simulator cannot follow the
     /// path.
     pub(crate) fn trace(&self) -> Option<&Trace> {
@@ -216,6 +228,20 @@ pub(crate) fn search(
     supervisor: &dyn Supervisor,
 ) -> Result<Answer, Misuse> {
     with_space(subject, |space, case| match space {
+        AnySpace::Ballots(space) if subject.scenario.ballot_options().is_walked => {
+            let options = SearchOptions {
+                checker: CheckerChoice::Stateright,
+                order: Order::DepthFirst,
+                threads: 1,
+                ..search_options.clone()
+            };
+            let mut answer = search_space(space, stateright::walk_ballots, subject, case, &options, supervisor);
+            answer
+                .proof
+                .untested
+                .push("The search was made of random walks, and counts each of their steps as a state.".to_owned());
+            answer
+        }
         AnySpace::Ballots(space) => {
             search_space(space, stateright::run_ballots, subject, case, search_options, supervisor)
         }
@@ -279,15 +305,24 @@ fn with_space<R>(subject: &Subject<'_>, work: impl FnOnce(AnySpace, &Case<'_>) -
     if is_timed && scenario.contender().is_none() && of_area != of_disk {
         return Err(bad(format!("expected the disk's sector ({of_disk}) in a world with time, found {of_area}")));
     }
+    // These worlds take a silent owner for dead, and would report that it goes on.
+    let goes_on_unwatched =
+        || !scenario.lockspaces[0].format.has_timeout() && scenario.hosts.iter().any(|host| !host.join_watchdog);
+    if matches!(plan.plan, Plan::Leases(_) | Plan::Machines(_)) && scenario.contender().is_none() && goes_on_unwatched()
+    {
+        return Err(bad(
+            "expected world = \"contender\" for leases without timeout and watchdog, found another".to_owned()
+        ));
+    }
     let setup = Arc::new(case.setup.clone());
     // A panic of the engine is a finding of the search, so it is not printed.
     all_quietly(|| {
         let timed = |space: Timed| AnySpace::Timed(Arc::new(space.watching(*only)));
         let space = match (scenario.contender(), plan.plan) {
             (Some(plan), _) => AnySpace::Contender(Arc::new(Contender::new(&setup, plan).watching(*only))),
-            (_, Plan::Ballots(plan)) => {
-                AnySpace::Ballots(Arc::new(Ballots::new(setup, plan).map_err(bad)?.watching(*only)))
-            }
+            (_, Plan::Ballots(plan)) => AnySpace::Ballots(Arc::new(
+                Ballots::with_options(setup, plan, scenario.ballot_options()).map_err(bad)?.watching(*only),
+            )),
             (_, Plan::HostIds(plan)) => timed(Timed::host_ids(setup, plan)),
             (_, Plan::Leases(plan)) => timed(Timed::leases(setup, plan)),
             (_, Plan::Machines(plan)) => timed(Timed::machines(setup, plan, scenario.behaviours.libvirt(*profile))),
@@ -304,6 +339,11 @@ fn with_space<R>(subject: &Subject<'_>, work: impl FnOnce(AnySpace, &Case<'_>) -
         }
         Ok(work(space, &case))
     })
+}
+
+/// Returns the properties that the subject's world can violate.
+pub(super) fn watched(subject: &Subject<'_>) -> Result<&'static [Property], Misuse> {
+    with_space(&Subject { only: None, ..*subject }, |space, _| space.watched())
 }
 
 impl AnySpace {
@@ -438,6 +478,8 @@ fn search_space<S: Whole>(
         None => describe_violation(&*space, outcome, found.as_ref()),
     };
 
+    let is_accepted = breach.as_ref().is_some_and(|(property, _)| search_options.accepted.names(property));
+    let expected = if is_accepted { &search_options.accepted } else { expected };
     let complete_up_to_steps = outcome.deepest.filter(|_| !outcome.is_complete() && breach.is_none());
     let searched = Searched {
         complete: outcome.is_complete() && erased.is_none(),
@@ -476,6 +518,10 @@ fn search_space<S: Whole>(
         judged.digest = Some(trace.digest);
     }
     let mut proof = proof_of(&*space, &judged, visited.checker, subject, case);
+    proof.has_few_orders = scenario.ballot_options().interruptions.is_some();
+    if proof.has_few_orders && ruling == Ruling::Holds {
+        judged.why += ", within the bound on interruptions";
+    }
     let is_found_again = visited.checker == Checker::Stateright && found.is_some() && visited.is_shortest;
     if is_found_again || second.is_some() && contradiction.is_none() {
         proof.confirmed_by = Some(Checker::Leaselab);

@@ -5,6 +5,7 @@
 
 use super::checked::{GateCheck, own_tested};
 use super::moments::{self, MovedScenarios};
+use super::plan::DEEP_WORLDS;
 use super::plan::{Depth, Generated, SEARCH, Selection, Step, Steps, USUAL_ACTIONS, is_of_user};
 use super::regressions::Regression;
 use super::{guided, variants};
@@ -19,6 +20,7 @@ use lease_core::mutants::Mutant;
 use lease_core::printable::shown;
 use model::checker::search::{Order, Stop};
 use model::excuse::Excused;
+use model::history::Property;
 use reports::results::{CampaignVerdict, CheckResult, Counts, Expectation};
 use reports::{faults, verdict};
 use scenarios::conversations::{
@@ -103,6 +105,12 @@ impl<'a> Findings<'a> {
             }
         }
         for check in &self.checked {
+            if let Some(derived) = check.answer.as_ref().and_then(|answer| answer.proof.derived.as_ref()) {
+                lines.extend(
+                    derived.warnings().lines().map(|line| format!("{}: {line}\n", shown(&check.scenario.name))),
+                );
+                lines.dedup();
+            }
             if is_of_user(check.scenario) && check.answer.is_none() && check.retested.is_none() {
                 for reason in faults::without_effect(check.scenario, check.profile, &check.judged.counts) {
                     lines.push(format!("{}: {reason}\n", shown(&check.scenario.name)));
@@ -127,7 +135,7 @@ impl<'a> Findings<'a> {
     /// Returns a sentence if there are settings, and work to which they do not apply.
     pub(crate) fn unused_settings(&self, invocation: &Invocation) -> Option<&'static str> {
         let has_fixed_settings = !self.bounded_searches.is_empty()
-            || self.checked.iter().any(|check| check.answer.is_some() || check.retested.is_some());
+            || self.checked.iter().any(|check| check.scenario.check.is_some() || check.retested.is_some());
         (invocation.settings.is_some() && has_fixed_settings)
             .then_some("--set does not change recorded runs and model checking, which keep their own settings.")
     }
@@ -315,6 +323,7 @@ impl<'a, 'b> Gate<'a, 'b> {
             }
             Step::World(subject) => self.check_world(subject)?,
             Step::MoreSeeds(subject) => self.run_more_seeds(subject),
+            Step::Derived(subject) => self.check_derived(subject)?,
             Step::Probe(subject) => self.probe(subject)?,
         }
         Ok(())
@@ -461,6 +470,15 @@ impl<'a, 'b> Gate<'a, 'b> {
         Ok(())
     }
 
+    fn check_derived(&mut self, subject: Subject<'a>) -> Result<(), Misuse> {
+        let file = check::FileSubject::new(subject.scenario, subject.profile);
+        if file.has_contest() {
+            let answer = file.search(&search_options(1), self.supervisor)?;
+            self.store_verdict(GateCheck::of_search(subject, answer));
+        }
+        Ok(())
+    }
+
     /// Searches a world to its end, and stores the verdict. stateright decides the worlds of Disk Paxos and of a
     /// contender. In the deep gate our own search then repeats the small ones, and a different result makes the verdict
     /// wrong.
@@ -512,7 +530,16 @@ impl<'a, 'b> Gate<'a, 'b> {
         let mut plan = scenario.check.clone().expect("it is a world");
         plan.states = states;
         let mutant = self.options.mutant_of(profile).filter(|mutant| mutant.is_in_small_worlds());
-        check::search(&check::Subject { scenario, plan: &plan, profile, mutant, only: None }, options, self.supervisor)
+        let search = |only| {
+            check::search(&check::Subject { scenario, plan: &plan, profile, mutant, only }, options, self.supervisor)
+        };
+        let answer = search(None)?;
+        // These worlds are large enough for two owners, which a lesser violation must not hide.
+        let is_wrong = answer.judged.standing == Expectation::Unexpected;
+        if is_wrong && answer.has_lesser_violation() && DEEP_WORLDS.contains(&&*scenario.name) {
+            return Ok(Some(search(Some(Property::Exclusion))?).filter(Answer::has_two_owners).unwrap_or(answer));
+        }
+        Ok(answer)
     }
 }
 

@@ -5,7 +5,7 @@
 
 use super::moments::MovedScenarios;
 use crate::harness::campaigns::{Judged, Subject};
-use crate::harness::origin::{is_changed, is_own};
+use crate::harness::origin::{is_changed, is_generated_world, is_own};
 use model::checker::plan::Plan;
 use scenarios::{
     CheckPlan, Expected, Mix, ProfileName, Scenario, catalogue, generated_template, generated_template_5, variants,
@@ -41,8 +41,9 @@ const PART_WITHOUT_TIMEOUT: u64 = 12;
 const GENERAL_FAULTS: usize = 8;
 /// A world of host ids may have this many times the states of another, because it has no lease and they cost less.
 const CHEAPER_WITHOUT_LEASE: u64 = 4;
-/// The world of Disk Paxos with three hosts that the deep gate searches to its end, although it is large.
-const THREE_HOSTS: &str = "check-ballots-3-one";
+/// The worlds of Disk Paxos that the deep gate searches to their end or their own bound, although they are large.
+pub(crate) const DEEP_WORLDS: [&str; 4] =
+    ["check-ballots-3-one", "check-paxos-2", "check-paxos-3", "check-paxos-3-walks"];
 /// How many seeds are searched for an expected violation, and for a fault that has not fired.
 pub(crate) const SEARCH: u64 = 400;
 
@@ -69,6 +70,11 @@ impl Depth {
     /// Returns how many states a probe searches under one profile. It goes further where it is likely to come to a
     /// verdict: in a small world, in a user's, and towards an expected violation.
     pub(crate) fn states_of_probe(self, subject: Subject<'_>) -> u64 {
+        if is_generated_world(subject.scenario)
+            && let Some(CheckPlan { states: Some(own), .. }) = subject.scenario.check
+        {
+            return own;
+        }
         let may_decide =
             subject.expects_violation() || is_own(subject.scenario) || has_few_states(subject.scenario, self);
         if may_decide { self.states_max() } else { self.probed_states() }
@@ -77,6 +83,10 @@ impl Depth {
     /// Returns how many actions the search for a worse violation gets in one scenario.
     pub(crate) fn actions_of_search(self) -> u64 {
         if self == Depth::Quick { OWN_ACTIONS / PART_OF_QUICK } else { OWN_ACTIONS }
+    }
+
+    fn generated_worlds(self) -> u64 {
+        if self == Depth::Quick { 6 } else { 64 }
     }
 
     pub(crate) fn generated_seeds(self) -> u64 {
@@ -162,6 +172,8 @@ pub(crate) struct Selection {
     pub(crate) is_catalogue: bool,
     /// Whether the user has given `--set`.
     pub(crate) has_settings: bool,
+    /// Whether the scenarios without `[check]` are model-checked, too.
+    pub(crate) derives_worlds: bool,
     /// The scenarios of the catalogue with the other kinds of lease. They go with the catalogue.
     pub(crate) variants: Vec<Scenario>,
     /// The generated scenarios, which go with the catalogue.
@@ -211,12 +223,14 @@ impl Selection {
     /// Takes the whole catalogue: all scenarios to simulate and the small worlds for a verdict, and the large worlds
     /// for a probe. The quick gate leaves out a large world that expects a violation.
     pub(crate) fn catalogue(depth: Depth) -> Selection {
-        let is_searched =
-            |world: &Scenario| has_few_states(world, depth) || depth == Depth::Deep && world.name == THREE_HOSTS;
+        let is_searched = |world: &Scenario| {
+            has_few_states(world, depth) || depth == Depth::Deep && DEEP_WORLDS.contains(&&*world.name)
+        };
         let (small, mut large) = worlds().into_iter().partition::<Vec<_>, _>(is_searched);
         large.retain(|world| {
             depth == Depth::Deep || !matches!(world.expected(world.usual_profile()), Expected::Violated(_))
         });
+        large.extend((0..depth.generated_worlds()).map(scenarios::generated_world));
         let [generated, generated_5] = [generated_template(), generated_template_5()]
             .map(|template| Some(Generated { template, violated: OnceLock::new() }));
         Selection {
@@ -224,6 +238,7 @@ impl Selection {
             large,
             is_catalogue: true,
             has_settings: false,
+            derives_worlds: false,
             variants: variants(),
             generated,
             generated_5,
@@ -248,6 +263,7 @@ impl Selection {
             large,
             is_catalogue: false,
             has_settings: false,
+            derives_worlds: false,
             variants: Vec::new(),
             generated: None,
             generated_5: None,
@@ -293,6 +309,8 @@ pub(crate) enum Step<'a> {
     MoreSeeds(Subject<'a>),
     /// The first states of a world.
     Probe(Subject<'a>),
+    /// The worlds that are derived from a scenario.
+    Derived(Subject<'a>),
 }
 
 /// The steps of a gate, in order.
@@ -327,6 +345,10 @@ impl<'a> Steps<'a> {
             main.iter().partition::<Vec<Subject<'a>>, _>(|subject| draws_faults(subject.scenario));
         let (first_searches, other_searches) = searches(&selection.scenarios).partition::<Vec<_>, _>(is_early_search);
         let is_probed = |subject: &Subject<'_>| match depth {
+            // The first states of a large world of ballots are those of a small one. Generated worlds reach further.
+            _ if selection.is_catalogue && is_holding_ballots(subject) && !is_generated_world(subject.scenario) => {
+                false
+            }
             Depth::Quick => subject.profile == subject.scenario.usual_profile() || is_own(subject.scenario),
             Depth::Deep => true,
         };
@@ -369,6 +391,9 @@ impl<'a> Steps<'a> {
         }
         late.extend(scripted.into_iter().chain(other_profiles).map(Step::MoreSeeds));
         late.extend(searches(&selection.large).filter(is_probed).map(Step::Probe));
+        for scenario in selection.scenarios.iter().filter(|it| selection.derives_worlds && it.check.is_none()) {
+            late.extend(scenario.judged_profiles().map(|profile| Step::Derived(Subject { scenario, profile })));
+        }
         Steps { early, late }
     }
 }
@@ -377,6 +402,11 @@ impl<'a> Steps<'a> {
 fn searches(scenarios: &[Scenario]) -> impl Iterator<Item = Subject<'_>> {
     let worlds = scenarios.iter().filter(|scenario| scenario.check.is_some());
     worlds.flat_map(|scenario| scenario.judged_profiles().map(move |profile| Subject { scenario, profile }))
+}
+
+fn is_holding_ballots(subject: &Subject<'_>) -> bool {
+    let has_ballots = matches!(subject.scenario.check, Some(CheckPlan { plan: Plan::Ballots(_), .. }));
+    has_ballots && subject.profile == ProfileName::Hardened && !subject.expects_violation()
 }
 
 /// Whether a sanlock is expected to hold in a world that is there for another profile. In the world of a storage pool,
@@ -430,6 +460,7 @@ impl<'a> Step<'a> {
             Step::Sequences(_) if depth == Depth::Quick => 1_000_000,
             Step::Sequences(_) => 10_000_000,
             Step::Guided(_) => 15_000_000,
+            Step::Derived(_) => 20_000_000,
             Step::Conversations => 700_000,
             Step::Timelines => 150_000 * depth.timeline_seeds(),
             Step::Witnesses(subject) => {

@@ -157,22 +157,22 @@ impl Acquire {
 
     /// Forgets the ballot of an acquire whose leader the checker has forgotten, unless `keep` accepts the ballot's
     /// version. Such an acquire can only start again, so this also merges the steps that lead to the new start in the
-    /// same way. Version 0 marks a leader or a ballot as forgotten. `damage`: whether blocks may be damaged. See
+    /// same way. Version 0 marks a leader or a ballot as forgotten. See
     /// [`Engine::forget_ballots`](crate::Engine::forget_ballots).
     pub(in crate::engine) fn forget_ballot(
         &mut self,
         profile: &Profile,
-        damage: bool,
+        reads_fail: bool,
         keep: &mut impl FnMut(Lver) -> bool,
     ) {
         let reads_blocks = matches!(self.step, Step::Phase1Read(_) | Step::Phase2Read(_));
         let compares_leader_next =
             matches!(self.step, Step::Pause(..) | Step::OwnerLeader(..) | Step::Leader(_) | Step::BackOff);
         let is_leader_forgotten = self.found.as_ref().is_some_and(|found| found.lver == Lver(0));
-        // A damaged block would fail the acquire, and the clean-up after that needs the ballot.
+        // A failed read would fail the acquire, and the clean-up after that needs the ballot.
         if !is_leader_forgotten
             || !(reads_blocks || compares_leader_next)
-            || damage && self.needs_clean_up_on_failure(profile)
+            || reads_fail && self.needs_clean_up_on_failure(profile)
         {
             return;
         }
@@ -194,16 +194,14 @@ impl Acquire {
         self.balloted = true;
     }
 
-    /// Whether the acquire would have to withdraw a vote or free the leader if its current read found a damaged block.
+    /// Whether the acquire would have to withdraw a vote or free the leader if its current read failed.
     fn needs_clean_up_on_failure(&mut self, profile: &Profile) -> bool {
         self.block_to_retract(Refusal::DblockChecksum, profile).is_some() || self.leader_to_free(profile).is_some()
     }
 
     /// Forgets the leader and the ballot from the previous read of the area, while the acquire reads the area again,
-    /// and that leader once it has won.
-    /// `damage`: whether blocks may be damaged. See
-    /// [`Engine::forget_earlier_looks`](crate::Engine::forget_earlier_looks).
-    pub(in crate::engine) fn forget_earlier_look(&mut self, profile: &Profile, damage: bool) {
+    /// and that leader once it has won. See [`Engine::forget_earlier_looks`](crate::Engine::forget_earlier_looks).
+    pub(in crate::engine) fn forget_earlier_look(&mut self, profile: &Profile, reads_fail: bool) {
         // The winner of a ballot has no more use for the leader before its own.
         let has_won = matches!(self.step, Step::Others(..) | Step::Share(_) | Step::ShareFree(_) | Step::Unshare(_));
         if has_won && !self.token.is_caw() {
@@ -216,10 +214,10 @@ impl Acquire {
         if !is_read_issued || has_found_sharers || self.converts.is_some() || self.attempted.is_some() {
             return;
         }
-        if !damage || !self.needs_clean_up_on_failure(profile) {
+        if !reads_fail || !self.needs_clean_up_on_failure(profile) {
             (self.found, self.ballot, self.balloted) = (None, None, false);
         } else if self.block_to_retract(Refusal::DblockChecksum, profile).is_some() {
-            // A damaged block would make the acquire withdraw its vote. That needs the ballot, but not the leader.
+            // A failed read would make the acquire withdraw its vote. That needs the ballot, but not the leader.
             (self.found, self.balloted) = (None, false);
         }
     }

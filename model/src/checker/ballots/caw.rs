@@ -1,5 +1,5 @@
-//! What a space without time needs for compare-and-write leases: the command itself, reads in pieces, failing I/O,
-//! and I-RESIDUE.
+//! What a space without time needs for compare-and-write leases: the command itself, and reads in pieces, which
+//! a classic lease has only on request.
 //!
 //! A *swap* is a compare-and-write of the leader. It reads the leader and writes it in one step, so that step looks at
 //! the leader like a read, and its result is remembered under the leader that it has found. A block has no vote, only
@@ -9,30 +9,15 @@
 //! changes. So with the reduction `partial_order`, a record is sampled just before another host overwrites it, or when
 //! the read completes. A swap that miscompares overwrites nothing.
 
-use super::host::{BallotHost, Client, Effects, FlightOp, NOON, Position, Target};
-use super::monitor::Broken;
+use super::host::{BallotHost, FlightOp, Position, Target};
 use super::parts::StepKey;
 use super::sizes::members;
-use super::step::EIO;
-use super::{BLOCKS, Ballots, Kind, LEADER, PARTS};
-use crate::history::Property;
-use lease_core::api::{Input, IoResult};
+use super::{Ballots, Kind, LEADER};
 use lease_core::format::Sector;
 
 impl Ballots {
-    /// Appends the steps that only a compare-and-write lease has, for a host with the index `me` that is up.
-    pub(super) fn add_caw_steps(&self, host: &BallotHost, me: u8, kinds: &mut Vec<Kind>) {
-        for (index, flight) in host.flights.iter().enumerate().filter(|(_, flight)| !flight.late) {
-            if self.plan.errors != Some(0) {
-                kinds.push(Kind::Fails(index as u8));
-                kinds.extend(flight.op.may_land().then_some(Kind::LandsAndFails(index as u8)));
-            }
-            // An aborted swap cannot land afterwards, as a late write does. So it must be able to land before.
-            if self.plan.late_writes != Some(0) && matches!(flight.op, FlightOp::Swap(_, None)) {
-                let wake_index = host.wakes.iter().position(|(task, _)| *task == flight.task);
-                kinds.extend(wake_index.map(|index| Kind::LandsAndTimesOut(index as u8)));
-            }
-        }
+    /// Appends the samples of a read in pieces, and the silence, for a host with the index `me` that is up.
+    pub(super) fn add_pieces_and_silence(&self, host: &BallotHost, me: u8, kinds: &mut Vec<Kind>) {
         if !self.context.eager {
             kinds.extend(members(self.unsampled_places(host, me)).map(|place| Kind::Piece(place as u8)));
         }
@@ -96,30 +81,5 @@ impl Ballots {
             }
             _ => None,
         }
-    }
-
-    pub(super) fn fail_io(&self, host: &mut BallotHost, index: u8, effects: &mut Effects) {
-        let slot = host.flights.remove(index.into()).slot;
-        self.context.feed(host, NOON, Input::IoDone { slot, result: IoResult::Failed(EIO) }, effects);
-    }
-
-    /// I-RESIDUE: if a host has nothing left to do, the disk claims no more for it than its client has.
-    pub(super) fn find_residue(&self, parts: &[u32; PARTS], me: usize) -> Option<Broken> {
-        let part = self.hosts.get(parts[me]);
-        if !self.plan.residue || part.host.client != Client::Idle || !part.host.is_at_rest() {
-            return None;
-        }
-        let instance = (self.context.ids[me], part.host.generation);
-        let record = match (&self.sectors.get(parts[LEADER]).sector, &self.sectors.get(parts[BLOCKS + me]).sector) {
-            (Sector::Leader(leader), _)
-                if !leader.timestamp.is_free() && (leader.owner_id, leader.owner_generation) == instance =>
-            {
-                "the leader"
-            }
-            (_, Sector::HostBlock(block)) if block.mode.shared() && block.mode.generation == instance.1 => "a mark",
-            _ => return None,
-        };
-        let what = format!("{record} names {}, which holds nothing and will not remove it", self.label(me));
-        Some(Broken { property: Some(Property::Residue), what })
     }
 }

@@ -94,7 +94,8 @@ impl Ballots {
                 format!("reads the delta lease of {}", self.label(usize::from(*host)))
             }
             FlightOp::Pieces(target, pieces) => {
-                let what = if *target == Target::Area { "looks at leader and marks" } else { "looks at the marks" };
+                let records = if self.context.format.is_caw() { "marks" } else { "blocks" };
+                let what = format!("looks at {} {records}", if *target == Target::Area { "leader and" } else { "the" });
                 let seen = pieces.iter().map(|(position, sector)| {
                     format!("; has seen {} ({})", self.position_text(*position), self.sector_text(sector))
                 });
@@ -172,11 +173,7 @@ impl Ballots {
         let earlier_samples =
             earlier_samples.map(|other| format!("{} has seen {}; then ", self.label(other), record()));
         let flight_text = |index: u8| self.flight_text(&host.flights[usize::from(index)]);
-        let awaited_text = |index: u8| {
-            let task = host.wakes[usize::from(index)].0;
-            let flight = host.flights.iter().find(|flight| flight.task == task && !flight.late);
-            flight.map_or_else(String::new, |flight| self.flight_text(flight))
-        };
+        let awaited_text = |wake: u8| host.awaited_by(wake).map_or_else(String::new, |index| flight_text(index as u8));
         let step = match action.kind {
             Kind::Io(index) => {
                 let flight = &host.flights[usize::from(index)];
@@ -203,6 +200,17 @@ impl Ballots {
             Kind::LandsAndTimesOut(index) => {
                 format!("{label}'s I/O takes effect, and times out: {}", awaited_text(index))
             }
+            Kind::Short(index) => format!("{label}'s I/O ends short: {}", flight_text(index)),
+            Kind::TornTail(index) => {
+                format!("{label}'s write is torn, and fails without its record: {}", flight_text(index))
+            }
+            Kind::TornHead(index) => {
+                format!("{label}'s write is torn, and fails after its record has landed: {}", flight_text(index))
+            }
+            Kind::Strays(index) => format!("{label}'s write fails, and is still on its way: {}", flight_text(index)),
+            Kind::LeavesCopy(index) => {
+                format!("{label}'s write lands, and a copy is still on its way: {}", flight_text(index))
+            }
             Kind::AskShared => format!("{label}'s client asks to share the resource"),
             Kind::Convert => format!("{label}'s client converts its hold"),
             Kind::FallSilent => format!("{label} stops renewing, and its client goes on"),
@@ -211,7 +219,9 @@ impl Ballots {
                 Task::Resource => format!("{label}: time passes, and the release is tried again"),
                 _ => format!("{label}: time passes, and it goes on"),
             },
-            Kind::TimeOut(index) => format!("{label} gives up waiting: {}", awaited_text(index)),
+            Kind::TimeOut(index) | Kind::ReadTimesOut(index) => {
+                format!("{label} gives up waiting: {}", awaited_text(index))
+            }
             Kind::LateLands => format!("{label}'s write lands: {}", late_write_text()),
             Kind::LateTorn => format!("{label}'s write lands torn: {}", late_write_text()),
             Kind::LateFails => format!("{label}'s write fails at last: {}", late_write_text()),

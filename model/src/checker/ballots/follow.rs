@@ -19,7 +19,7 @@ use crate::world::{InFlight, World};
 use lease_core::api::{Request, Task};
 use lease_core::format::Sector;
 use lease_core::numbers::{Generation, Span};
-use sim_disk::{Ending, Landing, Sampling};
+use sim_disk::{Ending, Io, IoFault, Landing, Sampling};
 use std::sync::Arc;
 
 /// How many steps a host may need to reach the state of the path. It checks an owner once a second.
@@ -28,6 +28,10 @@ const LOOKS: usize = 400;
 /// damages the block, and may still report success. A cut in the world does neither for certain: the checksum does not
 /// cover the flags, and a write that has landed in part ends with an error.
 const TORN: Landing = Landing::Rotten { bit: 48 * 8 };
+
+/// The two parts of a torn write. The head has the record.
+const HEAD: Landing = Landing::Torn { bytes: 512 };
+const TAIL: Landing = Landing::TornTail { bytes: 512 };
 
 /// One attempt to repeat a path in the simulator's world.
 struct Walk<'a, 'b> {
@@ -77,7 +81,7 @@ impl Ballots {
         Ok(())
     }
 
-    fn host_at(&self, row: &Row, host: usize) -> &BallotHost {
+    pub(super) fn host_at(&self, row: &Row, host: usize) -> &BallotHost {
         &self.hosts.get(row.parts[host]).host
     }
 }
@@ -91,7 +95,7 @@ impl Walk<'_, '_> {
         }
         self.wait_for(self.time_for_renewals(5), &self.joining(0..self.space.host_count()))?;
         for host in 0..self.space.host_count() {
-            self.catch_up(host, self.space.host_at(start, host))?;
+            self.catch_up(host, self.space.host_at(start, host), self.space.asks_late)?;
         }
         Ok(())
     }
@@ -99,7 +103,7 @@ impl Walk<'_, '_> {
     /// Returns the workers that must run while these hosts join, if their clients do not ask at once. A join that
     /// is answered late would count as unanswered for I-PROG, and would hold up the client's first request.
     fn joining(&self, hosts: impl IntoIterator<Item = usize>) -> Vec<(Host, Task)> {
-        let hosts = hosts.into_iter().filter(|_| self.space.context.has_marks);
+        let hosts = hosts.into_iter().filter(|_| self.space.context.has_marks || self.space.plan.residue);
         hosts.map(|host| (Host(host as u8), Task::Worker(0))).collect()
     }
 
@@ -126,6 +130,10 @@ impl Walk<'_, '_> {
         let me = usize::from(action.host);
         let host = Host(action.host);
         let state = space.host_at(row, me);
+        let acts = |other: &usize| *other == me && !action.kind.is_of_disk() || action.sampled_before >> other & 1 == 1;
+        for other in (0..space.host_count()).filter(|other| space.asks_late && acts(other)) {
+            self.catch_up(other, space.host_at(row, other), false)?;
+        }
         // Other hosts sample a record first, if the move says that they do so before it is overwritten.
         for other in (0..space.host_count()).filter(|other| action.sampled_before >> other & 1 == 1) {
             self.sample_record(row, other, space.overwritten(row, action))?;
@@ -134,24 +142,15 @@ impl Walk<'_, '_> {
             Kind::Io(index) => self.advance_io(row, me, usize::from(index))?,
             Kind::Sample(_) => self.sample_record(row, me, Position::Leader)?,
             Kind::Piece(place) => self.sample_record(row, me, Ballots::position(place.into()))?,
-            Kind::Fails(index) | Kind::LandsAndFails(index) => {
-                let io = self.world_io(me, state, usize::from(index))?;
-                let lands = matches!(action.kind, Kind::LandsAndFails(_))
-                    && !matches!(&state.flights[usize::from(index)].op, FlightOp::Swap(sectors, _)
-                        if sectors[0] != space.sectors.get(row.parts[LEADER]).sector);
-                if lands {
-                    self.driver.land(io.disk, io.io, Landing::Whole)?;
-                }
-                let ending =
-                    if lands { Ending::LostAnswer(super::step::EIO) } else { Ending::Refused(super::step::EIO) };
-                self.driver.act(Action::Complete { disk: io.disk, io: io.io, ending })?;
-            }
-            Kind::LandsAndTimesOut(index) => {
-                let task = state.wakes[usize::from(index)].0;
-                let index = state.flights.iter().position(|flight| flight.task == task && !flight.late);
-                let io = self.world_io(me, state, index.ok_or("nothing is awaited")?)?;
-                self.driver.land(io.disk, io.io, Landing::Whole)?;
-                self.wake(host, task)?;
+            Kind::Fails(index)
+            | Kind::LandsAndFails(index)
+            | Kind::Short(index)
+            | Kind::TornTail(index)
+            | Kind::TornHead(index)
+            | Kind::Strays(index)
+            | Kind::LeavesCopy(index) => self.end_with_fault(row, action, index.into())?,
+            Kind::TimeOut(wake) | Kind::LandsAndTimesOut(wake) | Kind::ReadTimesOut(wake) => {
+                self.time_out(row, action, wake)?
             }
             Kind::Convert => {
                 let request = space.context.conversion(state.client);
@@ -159,22 +158,24 @@ impl Walk<'_, '_> {
             }
             // `follow_path` has done that before.
             Kind::FallSilent => {}
-            Kind::Wake(index) | Kind::TimeOut(index) => {
+            Kind::Wake(index) => {
                 let task = state.wakes[usize::from(index)].0;
                 self.wake(host, task)?;
             }
             Kind::LateLands | Kind::LateTorn | Kind::LateFails => {
                 let index = state.flights.iter().position(|flight| flight.late).ok_or("nothing is late")?;
                 let io = self.world_io(me, state, index)?;
+                let is_whole = self.has_progress(&io, Io::is_whole);
                 match action.kind {
-                    Kind::LateLands => self.driver.land(io.disk, io.io, Landing::Whole)?,
-                    Kind::LateTorn => self.driver.land(io.disk, io.io, TORN)?,
+                    Kind::LateTorn if state.flights[index].op.may_land() => self.driver.land(io.disk, io.io, TORN)?,
+                    Kind::LateLands | Kind::LateTorn if !is_whole => {
+                        self.driver.land(io.disk, io.io, Landing::Whole)?
+                    }
                     _ => {}
                 }
                 // Only the daemon that issued the write receives its result.
                 if state.engine.is_some() && !state.flights[index].is_ghost() {
-                    let ending =
-                        if action.kind == Kind::LateFails { Ending::Refused(super::step::EIO) } else { Ending::Done };
+                    let ending = if action.kind == Kind::LateFails { self.error_of(&io) } else { Ending::Done };
                     self.driver.act(Action::Complete { disk: io.disk, io: io.io, ending })?;
                 }
             }
@@ -225,7 +226,60 @@ impl Walk<'_, '_> {
                 self.wait_for(self.time_for_renewals(4), &self.joining([me]))?;
             }
         }
-        self.catch_up(me, space.host_at(next, me))
+        self.catch_up(me, space.host_at(next, me), space.asks_late)
+    }
+
+    fn has_progress(&self, io: &InFlight, is_so: fn(&Io) -> bool) -> bool {
+        self.driver.world.disk(io.disk).io(io.io).is_ok_and(is_so)
+    }
+
+    /// Returns the ending with which an I/O fails after what it has done so far.
+    fn error_of(&self, io: &InFlight) -> Ending {
+        let has_landed = io.write && !self.has_progress(io, Io::is_untouched);
+        if has_landed { Ending::LostAnswer(super::step::EIO) } else { Ending::Refused(super::step::EIO) }
+    }
+
+    /// Answers the flight `index` of the moving host with the fault of the move.
+    fn end_with_fault(&mut self, row: &Row, action: Move, index: usize) -> Result<(), String> {
+        let state = self.space.host_at(row, action.host.into());
+        let io = self.world_io(action.host.into(), state, index)?;
+        let miscompares = matches!(&state.flights[index].op, FlightOp::Swap(sectors, _)
+            if sectors[0] != self.space.sectors.get(row.parts[LEADER]).sector);
+        match action.kind {
+            Kind::LandsAndFails(_) | Kind::LeavesCopy(_) if !miscompares => {
+                self.driver.land(io.disk, io.io, Landing::Whole)?
+            }
+            Kind::TornHead(_) => self.driver.land(io.disk, io.io, HEAD)?,
+            Kind::TornTail(_) => self.driver.land(io.disk, io.io, TAIL)?,
+            _ => {}
+        }
+        let ending = match action.kind {
+            Kind::Short(_) => Ending::Short,
+            Kind::Strays(_) => Ending::BEFORE_LANDING,
+            Kind::LeavesCopy(_) => Ending::WITH_COPY,
+            _ => self.error_of(&io),
+        };
+        self.driver.act(Action::Complete { disk: io.disk, io: io.io, ending })
+    }
+
+    /// Lets the I/O time out for which the task with this wake-up waits. A write is torn only if the space has no other
+    /// fault that makes it late in this way.
+    fn time_out(&mut self, row: &Row, action: Move, wake: u8) -> Result<(), String> {
+        let state = self.space.host_at(row, action.host.into());
+        let index = state.awaited_by(wake).ok_or("nothing is awaited")?;
+        let io = self.world_io(action.host.into(), state, index)?;
+        let is_torn_without =
+            |fault| matches!(state.flights[index].op, FlightOp::Write(..)) && !self.space.io_faults.contains(fault);
+        match action.kind {
+            Kind::TimeOut(_) if is_torn_without(IoFault::LateWrite) => self.driver.land(io.disk, io.io, TAIL)?,
+            Kind::LandsAndTimesOut(_) if is_torn_without(IoFault::LateAnswer) => {
+                self.driver.land(io.disk, io.io, HEAD)?
+            }
+            Kind::LandsAndTimesOut(_) => self.driver.land(io.disk, io.io, Landing::Whole)?,
+            _ => {}
+        }
+        self.wake(io.host, io.task)?;
+        if io.write { Ok(()) } else { self.driver.finish_io(&io) }
     }
 
     /// Lets the flight `index` of host `me` take effect, as far as it has not yet, and completes it. Before a read of
@@ -434,7 +488,8 @@ impl Walk<'_, '_> {
     /// Brings a host of the world into the state that the path requires: its client asks again, its back-off ends, or
     /// it checks an owner once a second. On the path, the engine learns at once whether the owner is alive. In the
     /// world, that takes time. The host has caught up when it has the same I/Os in flight as `wanted`.
-    fn catch_up(&mut self, me: usize, wanted: &BallotHost) -> Result<(), String> {
+    /// `may_put_off`: whether a request may wait for the host's next step.
+    fn catch_up(&mut self, me: usize, wanted: &BallotHost, may_put_off: bool) -> Result<(), String> {
         let host = Host(me as u8);
         let mut wanted_ios: Vec<_> = wanted.flights.iter().map(|flight| self.extent_of_flight(me, flight)).collect();
         wanted_ios.sort_few();
@@ -467,12 +522,15 @@ impl Walk<'_, '_> {
             if let Client::Acquiring(mode) = wanted.client
                 && client_is_idle
             {
+                if may_put_off {
+                    return Ok(());
+                }
                 let request = self.space.context.acquire(mode);
                 self.driver.act(Action::Ask { host, process: Some(Process(0)), request })?;
                 continue;
             }
             // Otherwise wakes a task that only waits for time. A task with an I/O in flight would time out instead.
-            let awaits_io = |task: Task| self.resource_ios(me).iter().any(|io| io.task == task);
+            let awaits_io = |task: Task| self.resource_ios(me).iter().any(|io| io.task == task && !io.ghost);
             let waiting = [Task::Worker(0), Task::Resource]
                 .into_iter()
                 .find(|task| self.driver.world.pending_wake(host, *task).is_some() && !awaits_io(*task));

@@ -97,7 +97,7 @@ pub(super) enum FlightOp {
     Read(Target, Vec<Sector>),
     /// A write of one sector, and whether it has landed.
     Write(Position, Box<Sector>, bool),
-    /// A read of the area or of the blocks of a compare-and-write lease, and the records that it has sampled so far, in
+    /// A read of the area or of the blocks in pieces, and the records that it has sampled so far, in
     /// the order of their positions.
     Pieces(Target, Vec<(Position, Sector)>),
     /// A compare-and-write of the leader: the expected and the new sector, and whether the comparison has found the
@@ -208,10 +208,13 @@ pub(super) struct ResourceContext {
     pub(super) may_zero: bool,
     /// Whether versions keep their values. They must if an initialisation may set them back to the lowest one.
     pub(super) absolute: bool,
-    /// Whether a write may fail or time out.
+    /// Whether an I/O of a ballot may fail or time out.
     pub(super) writes_fail: bool,
-    /// Whether a block may be damaged.
-    pub(super) damage: bool,
+    /// Whether a read may make a ballot fail: by an error, a timeout or a damaged block.
+    pub(super) reads_fail: bool,
+    /// Whether a long read samples each record at a moment of its own.
+    pub(super) reads_in_pieces: bool,
+    pub(super) checks_residue: bool,
     /// Whether blocks on disk are never overwritten by blocks of a lower version, and engines evaluate blocks in the
     /// same step that samples them.
     pub(super) blocks_grow: bool,
@@ -440,7 +443,7 @@ impl ResourceContext {
                     continue;
                 }
                 Order::Abort { slot } => {
-                    host.flights.retain(|flight| flight.slot != slot);
+                    host.flights.retain(|flight| flight.slot != slot || flight.is_ghost());
                     aborted = Some(slot);
                     continue;
                 }
@@ -450,7 +453,7 @@ impl ResourceContext {
                 Output::Read { task, slot, offset, length, .. } => {
                     let is_in_ballot = host.engine.as_ref().is_some_and(|engine| engine.ballots().next().is_some());
                     let op = match self.read_target(offset, length, is_in_ballot) {
-                        target @ (Target::Area | Target::Blocks) if self.format.is_caw() => {
+                        target @ (Target::Area | Target::Blocks) if self.reads_in_pieces => {
                             FlightOp::Pieces(target, Vec::new())
                         }
                         target => FlightOp::Read(target, Vec::new()),
@@ -530,9 +533,9 @@ impl ResourceContext {
     }
 
     /// Whether an idle client asks at once, so that its request is no step of its own. Not where blocks have marks:
-    /// there it may choose a mode, and I-RESIDUE is about clients that do not ask again.
+    /// there it may choose a mode. Nor with I-RESIDUE, which is about clients that do not ask again.
     pub(super) fn asks_at_once(&self) -> bool {
-        self.eager && !self.has_marks
+        self.eager && !self.has_marks && !self.checks_residue
     }
 
     /// Lets the client ask for the resource, and counts that against its allowed acquires.
@@ -572,8 +575,8 @@ impl ResourceContext {
         if let Some(engine) = &mut host.engine {
             self.set_to_noon(engine);
             // If an earlier step removed a ballot, this also removes what the present step has added to it.
-            engine.forget_ballots(self.damage, |_| true);
-            engine.forget_earlier_looks(self.damage);
+            engine.forget_ballots(self.reads_fail, |_| true);
+            engine.forget_earlier_looks(self.reads_fail);
         }
         host.for_each_sector(|_, sector| self.set_to_noon(sector));
         for (_, at) in &mut host.wakes {
@@ -617,8 +620,12 @@ impl ResourceContext {
 }
 
 impl Flight {
-    /// Whether the host has gone down since it issued this write. [`BallotHost::crash`] gives such a write to
-    /// `Task::Main`, which has no other I/O here.
+    /// Returns this write as one for which no daemon waits. `Task::Main` marks that, as it has no other I/O here.
+    pub(super) fn as_ghost(&self) -> Flight {
+        Flight { late: true, slot: Slot(0), task: Task::Main, ..self.clone() }
+    }
+
+    /// Whether the host has gone down since it issued this write, or has had its answer.
     pub(super) fn is_ghost(&self) -> bool {
         self.late && self.task == Task::Main
     }
@@ -638,6 +645,11 @@ impl BallotHost {
         self.flights.iter().any(|flight| flight.task == task && !flight.late)
     }
 
+    /// Returns the index of the I/O for which the task with this wake-up waits.
+    pub(super) fn awaited_by(&self, wake: u8) -> Option<usize> {
+        self.flights.iter().position(|flight| flight.task == self.wakes[usize::from(wake)].0 && !flight.late)
+    }
+
     pub(super) fn may_ask(&self) -> bool {
         self.engine.is_some() && self.client == Client::Idle && self.acquires != Some(0)
     }
@@ -654,9 +666,7 @@ impl BallotHost {
     /// Lets the host lose power, which ends its engine, client, wake-ups and I/Os. `ghost` is the index of the one
     /// write that remains in flight, if any.
     pub(super) fn crash(&mut self, ghost: Option<usize>) {
-        // `Task::Main` marks the write as a ghost: see `Flight::is_ghost`.
-        let ghost =
-            ghost.map(|index| Flight { late: true, slot: Slot(0), task: Task::Main, ..self.flights[index].clone() });
+        let ghost = ghost.map(|index| self.flights[index].as_ghost());
         self.engine = None;
         self.client = Client::Idle;
         self.wakes.clear();

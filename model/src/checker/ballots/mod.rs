@@ -11,12 +11,14 @@
 //! |---|---|
 //! | `host` | one host: engine, client, I/O in flight |
 //! | `step` | the steps of one host |
-//! | `caw` | what compare-and-write leases add: swaps, reads in pieces, errors |
+//! | `io_faults` | the steps for each fault of the disk |
+//! | `caw` | swaps, and reads in pieces |
+//! | `turns`, `walker` | the bound on interruptions, and the choices of a random walk |
 //! | `sharing` | shared holds and conversions |
 //! | `canon`, `leaders` | which states count as the same |
 //! | `sets`, `brief`, `renaming` | the numbers in a state, and how they are replaced |
 //! | `parts`, `row` | the parts of a state, and the state as a row of their ids |
-//! | `monitor` | the invariants |
+//! | `monitor`, `residue` | the invariants |
 //! | `describe`, `follow` | paths in words, and in the simulator's world |
 //!
 //! A state is a *row* of ids of *parts*: the hosts, the leader, the blocks, and the *monitor* (or referee), which
@@ -30,10 +32,12 @@ mod caw;
 mod describe;
 mod follow;
 mod host;
+mod io_faults;
 mod leaders;
 mod monitor;
 mod parts;
 mod renaming;
+mod residue;
 mod row;
 mod sets;
 mod sharing;
@@ -41,6 +45,9 @@ mod sizes;
 mod step;
 #[cfg(test)]
 mod tests;
+mod turns;
+#[cfg(feature = "explorer")]
+pub(super) mod walker;
 
 pub use self::row::Row;
 
@@ -53,10 +60,11 @@ use self::renaming::Renaming;
 use self::row::Draft;
 use self::sets::Sets;
 use self::sizes::HOSTS;
+use self::turns::Turn;
 use super::faults::{Happened, PlannedFault};
 use super::intern::{ById, Interner, Memo};
-use super::plan::{BallotPlan, BrokenDisk};
-use super::{Finding, FollowError, Space, StuckReason};
+use super::plan::{BallotOptions, BallotPlan, BrokenDisk};
+use super::{Bound, Finding, FollowError, Space, StuckReason};
 use crate::event::Sink;
 use crate::history::Property;
 use crate::setup::{ResourceIx, Setup};
@@ -65,7 +73,8 @@ use lease_core::api::Mode;
 use lease_core::format::{HostBlock, Leader, Sector};
 use lease_core::numbers::{Generation, Lver};
 use lease_core::profile::{OutstandingWrite, OwnVote, Profile, RegressedLeader, Retract};
-use std::sync::atomic::{AtomicU32, Ordering};
+use sim_disk::{IoFault, IoFaults};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 
 /// The number of parts of a state: the hosts, the leader, the blocks, the monitor.
@@ -137,7 +146,7 @@ enum Kind {
     Fails(u8),
     /// A write or a swap takes effect, but ends with an error.
     LandsAndFails(u8),
-    /// The swap for which this task waits takes effect, but times out.
+    /// The write or swap for which this task waits takes effect, but times out.
     LandsAndTimesOut(u8),
     /// The client asks to share the resource.
     AskShared,
@@ -145,6 +154,18 @@ enum Kind {
     Convert,
     /// The daemon stops until the host boots again, and the client goes on.
     FallSilent,
+    /// The read for which this task waits times out, and ends.
+    ReadTimesOut(u8),
+    /// An I/O ends short, without an effect.
+    Short(u8),
+    /// A write fails when only the part after its record has landed.
+    TornTail(u8),
+    /// A write fails when only the part with its record has landed.
+    TornHead(u8),
+    /// A write fails, and stays in flight.
+    Strays(u8),
+    /// A write lands and succeeds, and a copy stays in flight.
+    LeavesCopy(u8),
 }
 
 impl Kind {
@@ -155,12 +176,30 @@ impl Kind {
 
     /// Whether the step counts against the plan's late writes.
     fn is_late(self) -> bool {
-        matches!(self, Kind::TimeOut(_) | Kind::LandsAndTimesOut(_) | Kind::CrashWithGhost(_))
+        matches!(
+            self,
+            Kind::TimeOut(_)
+                | Kind::LandsAndTimesOut(_)
+                | Kind::CrashWithGhost(_)
+                | Kind::TornTail(_)
+                | Kind::TornHead(_)
+                | Kind::Strays(_)
+                | Kind::LeavesCopy(_)
+        )
     }
 
     /// Whether the step counts against the plan's errors.
     fn is_error(self) -> bool {
-        matches!(self, Kind::Fails(_) | Kind::LandsAndFails(_))
+        matches!(self, Kind::Fails(_) | Kind::LandsAndFails(_) | Kind::ReadTimesOut(_) | Kind::Short(_))
+    }
+
+    fn uses_up_fault(self) -> bool {
+        self.is_crash() || self.is_late() || self.is_error()
+    }
+
+    /// Whether the disk or an administrator takes the step, and not the host.
+    fn is_of_disk(self) -> bool {
+        matches!(self, Kind::LateLands | Kind::LateTorn | Kind::LateFails | Kind::Erase | Kind::Initialise)
     }
 }
 
@@ -168,6 +207,14 @@ impl Kind {
 pub struct Ballots {
     context: ResourceContext,
     plan: BallotPlan,
+    io_faults: IoFaults,
+    /// Whether a followed path has each request just before its first read, which then takes no longer than others.
+    /// Worlds that have only a plan keep the traces that they have always had.
+    asks_late: bool,
+    /// See [`BallotOptions::interruptions`].
+    interruptions: Option<u8>,
+    /// Whether that bound has excluded a step.
+    has_reached_bound: AtomicBool,
     /// The only property that counts. `None`: all do.
     only: Option<Property>,
     hosts: Interner<HostPart>,
@@ -210,6 +257,12 @@ impl Ballots {
     /// If the setup does not have exactly one resource, or not two or three hosts. Also if a host is not in the
     /// lockspace of the resource, or the plan does not fit the kind of lease.
     pub fn new(setup: Arc<Setup>, plan: BallotPlan) -> Result<Ballots, String> {
+        Ballots::with_options(setup, plan, BallotOptions::default())
+    }
+
+    /// Like [`Ballots::new`], and with the same errors.
+    #[doc(hidden)]
+    pub fn with_options(setup: Arc<Setup>, plan: BallotPlan, options: BallotOptions) -> Result<Ballots, String> {
         if setup.resources.len() != 1 {
             return Err(format!("a ballot world has one resource, found {}", setup.resources.len()));
         }
@@ -229,7 +282,15 @@ impl Ballots {
         let has_marks = format.is_caw() || plan.shared || plan.conversions;
         // Several behaviours of sharers write zeros or an older block. Only `hardened` is known to have none of them.
         let marks_erase_votes = has_marks && !format.is_caw() && any_profile(&|profile| *profile != Profile::HARDENED);
-        let writes_fail = plan.late_writes != Some(0);
+        let io_faults = options.io_faults.unwrap_or_else(|| plan.io_faults(format));
+        let reads_fail = plan.errors != Some(0) && !format.is_caw();
+        let writes_fail = plan.late_writes != Some(0) || reads_fail;
+        let has_strays =
+            [IoFault::AfterError, IoFault::Twice, IoFault::LateGhost].iter().any(|it| io_faults.contains(*it));
+        let keeps_blocks = plan.broken.is_none() && !has_strays;
+        let reads_in_pieces = io_faults.contains(IoFault::SplitRead);
+        // A ballot then begins above the numbers in its pieces, and not above those on disk.
+        let sees_old_ballots = reads_in_pieces && !format.is_caw();
         // Derives from plan and profiles what can happen. That decides how much a canonical state may forget.
         let context = ResourceContext {
             resource: ResourceIx(0),
@@ -238,20 +299,24 @@ impl Ballots {
             eager: plan.reductions.partial_order,
             stride: setup.resources[0].geometry.max_hosts(),
             has_marks,
-            may_zero: plan.broken.is_some()
+            reads_in_pieces,
+            checks_residue: plan.residue,
+            may_zero: !keeps_blocks
+                || sees_old_ballots
                 || marks_erase_votes
                 || any_profile(&|profile| profile.retract == Retract::Zeroed),
             absolute: plan.broken == Some(BrokenDisk::Initialised),
             writes_fail,
             // Only a late write is torn.
-            damage: plan.torn_blocks && writes_fail,
-            blocks_grow: plan.broken.is_none()
+            reads_fail: reads_fail || plan.torn_blocks && writes_fail,
+            blocks_grow: keeps_blocks
+                && !sees_old_ballots
                 && !format.is_caw()
                 && !marks_erase_votes
                 && plan.reductions.completion
                 && plan.reductions.memory
                 && !any_profile(&|profile| !blocks_only_grow(profile)),
-            keeps_released: plan.broken.is_none()
+            keeps_released: keeps_blocks
                 && !any_profile(&|profile| !blocks_only_grow(profile) || profile.own_vote != OwnVote::Kept),
             flags_outlive: any_profile(&|profile| profile.regressed_leader == RegressedLeader::Believed),
             setup,
@@ -262,6 +327,10 @@ impl Ballots {
         Ok(Ballots {
             context,
             plan,
+            io_faults,
+            asks_late: options.io_faults.is_some(),
+            interruptions: options.interruptions,
+            has_reached_bound: AtomicBool::new(false),
             only: None,
             hosts: Interner::new(),
             sectors: Interner::new(),
@@ -427,7 +496,11 @@ impl Ballots {
         // `None`: the state has no gap that could be stretched.
         let brief = (state.stretches > 1).then(|| draft.brief());
         for (me, part) in hosts.iter().enumerate() {
-            for offer in part.offers.iter().filter(|offer| !exceeds_budget(offer.kind)) {
+            for offer in part
+                .offers
+                .iter()
+                .filter(|offer| !exceeds_budget(offer.kind) && self.has_turn(state.turn, part.me, offer.kind))
+            {
                 let mut result = || self.step_result(parts, part.me, offer.kind, offer.looks, scratch);
                 // A step that reads nothing has only one result, which the offer keeps.
                 let stepped =
@@ -474,6 +547,7 @@ impl Ballots {
             self.mark_broken(&mut parts, Broken { property: None, what });
             return parts;
         }
+        let before_step = parts;
         parts[usize::from(action.host)] = stepped.host;
         let (mut fell_back, mut lost_release) = (false, false);
         if stepped.place != NOWHERE {
@@ -497,6 +571,9 @@ impl Ballots {
         self.update_monitor(&mut parts, stepped, action, scratch);
         if self.context.has_marks {
             self.check_claims(&mut parts, action.host.into());
+        }
+        if self.plan.residue {
+            self.check_residue(&before_step, &mut parts, action, stepped);
         }
         if lost_release && super::counts(self.only, Property::Agreement) {
             let what = format!("{} has taken RELEASED back within one version", self.label(action.host.into()));
@@ -539,7 +616,7 @@ fn blocks_only_grow(profile: &Profile) -> bool {
 }
 
 /// Whether a block with a vote and RELEASED is replaced by one of the same version that does not. Others may have begun the next
-/// version because of that flag. The harm needs three hosts and a read of the blocks in pieces, which these spaces lack.
+/// version because of that flag. The harm needs three hosts and a read of the blocks in pieces, which few spaces have.
 fn loses_release(before: &Sector, after: &Sector) -> bool {
     let (Sector::HostBlock(before), Sector::HostBlock(after)) = (before, after) else { return false };
     before.lver == after.lver && before.bal.0 != 0 && before.released() && !after.released()
@@ -575,6 +652,7 @@ impl Space for Ballots {
             crashes: self.plan.crashes,
             late_writes: self.plan.late_writes,
             errors: self.plan.errors,
+            lone_asker: None,
             broken: None,
         });
         vec![self.row(parts)]
@@ -595,7 +673,8 @@ impl Space for Ballots {
             0 => state.parts,
             stretch => self.stretched(&draft, &draft.brief(), stretch, scratch),
         };
-        Some(self.row_after(&draft, &self.parts_after_move(parts, action, scratch), scratch))
+        let next = self.row_after(&draft, &self.parts_after_move(parts, action, scratch), scratch);
+        Some(self.with_turn(next, state.turn, action))
     }
 
     fn room(&self) -> Scratch {
@@ -606,7 +685,7 @@ impl Space for Ballots {
     fn each_next(&self, state: &Row, scratch: &mut Scratch, each: &mut impl FnMut(Move, Option<Row>)) {
         let draft = self.draft(&state.parts);
         self.each_step(state, &draft, scratch, &mut |action, after, scratch| {
-            each(action, Some(self.row_after(&draft, after, scratch)));
+            each(action, Some(self.with_turn(self.row_after(&draft, after, scratch), state.turn, action)));
         });
     }
 
@@ -649,6 +728,10 @@ impl Space for Ballots {
             + self.verdicts.bytes()
             + self.renamed.bytes()
             + self.settled.bytes()
+    }
+
+    fn bounds(&self) -> Vec<Bound> {
+        self.bound_of_turns().into_iter().collect()
     }
 
     fn is_crash(&self, action: Move) -> bool {

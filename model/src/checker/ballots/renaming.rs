@@ -214,7 +214,7 @@ impl Renaming {
     pub(super) fn apply_to_host(&self, host: &mut BallotHost, context: &ResourceContext, me: u8) {
         if let Some(engine) = &mut host.engine {
             engine.compared_leaders().for_each(|leader| self.found[usize::from(me)].apply(leader));
-            engine.forget_ballots(context.damage, |lver| self.over >> lver.0 & 1 == 0);
+            engine.forget_ballots(context.reads_fail, |lver| self.over >> lver.0 & 1 == 0);
         }
         if let Some(leader) = host.sampled_leader() {
             self.found[usize::from(me)].apply(leader);

@@ -7,7 +7,7 @@ use super::parts::{Prepared, Scratch, Versions};
 use super::renaming::Renaming;
 use super::sets::Sets;
 use super::sizes::{HOSTS, members};
-use super::{Ballots, LEADER, NO_PART, PARTS, REFEREE};
+use super::{Ballots, LEADER, NO_PART, PARTS, REFEREE, Turn};
 use crate::checker::intern::{Ids, content_hash, mix};
 use std::hash::{Hash, Hasher};
 
@@ -26,12 +26,13 @@ pub struct Row {
     /// How many variants of this state a step must consider. The largest gap between two numbers stands for itself and
     /// for all wider ones, so a step must also be tried with a stretched gap.
     pub(super) stretches: u8,
+    pub(super) turn: Turn,
 }
 
 impl Row {
     /// Returns the 64 bits that identify the state. Never zero.
     pub(super) fn fingerprint(&self) -> u64 {
-        mix(self.sum).max(1)
+        mix(self.sum ^ self.turn.bits()).max(1)
     }
 }
 
@@ -111,7 +112,7 @@ impl Ballots {
     /// Returns the state with these parts, without renaming.
     #[cfg(test)]
     pub(super) fn as_it_is(&self, parts: [u32; PARTS]) -> Row {
-        Row { sum: self.draft(&parts).brief().hash, parts, stretches: 1 }
+        Row { sum: self.draft(&parts).brief().hash, parts, stretches: 1, turn: Turn::default() }
     }
 
     /// Returns the canonical state with these parts.
@@ -143,7 +144,7 @@ impl Ballots {
             if let Some(of_versions) = versions.stretches
                 && let Some(of_ballots) = sets.ballot_stretches(&shape)
             {
-                return Row { sum: brief.hash, parts, stretches: of_versions * of_ballots };
+                return Row { sum: brief.hash, parts, stretches: of_versions * of_ballots, turn: Turn::default() };
             }
             let renaming = self.combined.get_or_lately(&mut scratch.combined, (versions.renaming, shape), |_| {
                 self.prepare(self.renamings.get(versions.renaming).with_ballots(&shape))

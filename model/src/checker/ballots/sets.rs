@@ -75,7 +75,7 @@ impl Sets {
         if let Some(engine) = &mut host.engine {
             sets.up[usize::from(me)] = bit(host.generation.0);
             // Keeps every ballot. The call only lists the versions of those that could be forgotten.
-            engine.forget_ballots(context.damage, |lver| {
+            engine.forget_ballots(context.reads_fail, |lver| {
                 sets.doomed |= bit(lver.0);
                 true
             });

@@ -23,15 +23,14 @@ impl Ballots {
         }
     }
 
-    /// Checks the invariants that depend only on the state, after a step of the host `me`, and records a violation.
-    /// No step of another host can make them false for this one.
+    /// Checks I-EX after a step of the host `me`, and records a violation.
+    /// No step of another host can make it false for this one.
     pub(super) fn check_claims(&self, parts: &mut [u32; PARTS], me: usize) {
         if self.referees.get(parts[REFEREE]).monitor.broken.is_some() {
             return;
         }
         let conflict = self.find_conflict(parts, me).filter(|_| counts(self.only, Property::Exclusion));
-        let broken = conflict.or_else(|| self.find_residue(parts, me).filter(|_| counts(self.only, Property::Residue)));
-        if let Some(broken) = broken {
+        if let Some(broken) = conflict {
             self.mark_broken(parts, broken);
         }
     }

@@ -50,13 +50,7 @@ impl Ballots {
             if self.plan.broken == Some(BrokenDisk::LosesWrites) && matches!(flight.op, FlightOp::Write(..)) {
                 kinds.push(Kind::Lose(index as u8));
             }
-            if flight.op.written().is_some() && self.plan.late_writes != Some(0) {
-                if flight.op.may_land() {
-                    kinds.push(Kind::CrashWithGhost(index as u8));
-                }
-                let wake_index = host.wakes.iter().position(|(task, _)| *task == flight.task);
-                kinds.extend(wake_index.map(|index| Kind::TimeOut(index as u8)));
-            }
+            self.add_io_faults(host, index as u8, &mut kinds);
         }
         // The late write ends. A ghost cannot fail, because no daemon would receive the error.
         if let Some(flight) = late {
@@ -77,9 +71,7 @@ impl Ballots {
             kinds.push(Kind::Ask);
         }
         self.add_sharing_steps(host, &mut kinds);
-        if self.context.format.is_caw() {
-            self.add_caw_steps(host, me, &mut kinds);
-        }
+        self.add_pieces_and_silence(host, me, &mut kinds);
         kinds.push(Kind::Crash);
         kinds.sort_few();
         kinds
@@ -258,12 +250,14 @@ impl Ballots {
                 sampled.push(self.sectors.get(key.looks_at[0]).sector.clone());
             }
             Kind::Piece(place) => self.sample_piece(host, place, key),
-            Kind::Fails(index) => self.fail_io(host, index, effects),
-            Kind::LandsAndFails(index) => {
-                let wrote = self.take_effect(&mut host.flights[usize::from(index)].op, key);
-                self.fail_io(host, index, effects);
-                return wrote;
-            }
+            Kind::Fails(index)
+            | Kind::LandsAndFails(index)
+            | Kind::Short(index)
+            | Kind::TornTail(index)
+            | Kind::TornHead(index)
+            | Kind::Strays(index)
+            | Kind::LeavesCopy(index) => return self.end_with_fault(host, index, key, effects),
+            Kind::ReadTimesOut(wake) => self.time_out_read(host, wake, effects),
             Kind::Wake(index) | Kind::TimeOut(index) | Kind::LandsAndTimesOut(index) => {
                 let (task, at) = host.wakes.remove(usize::from(index));
                 let mut wrote = None;
@@ -305,7 +299,7 @@ impl Ballots {
             Kind::Rejoin => {
                 // Within the fault model, a ghost write has ended before its host joins again.
                 let mut flights = std::mem::take(&mut host.flights);
-                flights.retain(|_| self.plan.broken == Some(BrokenDisk::GhostsForEver));
+                flights.retain(|_| self.io_faults.contains(sim_disk::IoFault::LateGhost));
                 *host = BallotHost { flights, ..context.joined_host(me, host.generation.next(), host.acquires) };
             }
             Kind::Lose(index) => {

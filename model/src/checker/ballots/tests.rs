@@ -2,6 +2,7 @@
 
 mod canonical;
 mod caw;
+mod io_faults;
 mod properties;
 mod sharing;
 

@@ -123,6 +123,13 @@ pub struct OwnerCounts {
 }
 
 impl OwnerCounts {
+    #[cfg(feature = "explorer")]
+    pub(in crate::checker) fn add(&mut self, other: &OwnerCounts) {
+        self.nobody += other.nobody;
+        self.several += other.several;
+        self.hosts.iter_mut().zip(other.hosts).for_each(|(count, more)| *count += more);
+    }
+
     /// Adds up the counts from `sets`, which has the number of states for each set of owners. The index of `sets` is
     /// that set, with one bit for each host.
     pub(in crate::checker) fn from_sets(sets: &[u64; 256]) -> OwnerCounts {

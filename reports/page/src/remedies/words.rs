@@ -19,6 +19,9 @@ impl Remedies {
         if let Some(cause) = &self.cause {
             return cause.text.clone();
         }
+        if let (Some(broken), None) = (self.broken_assumption, &self.fix) {
+            return format!("Leases rest on assumption A{}, also with all of leaselab's fixes.", broken as u8);
+        }
         let at_fault = "The software is at fault: this run does not fail once all flaws that leaselab knows are fixed.";
         let mut text = match self.fix.as_ref().map(|_| self.weak_points.len()) {
             Some(0) => format!("{at_fault} No single flaw was shown to be the cause."),
@@ -42,7 +45,10 @@ impl Remedies {
     #[doc(hidden)]
     pub fn last_resort(&self, account: &Account) -> Option<String> {
         let Verdict::Violated(violation) = &account.verdict else { return None };
-        if !self.is_searched || self.helpful.iter().any(|remedy| !self.is_for_developers(remedy)) {
+        if !self.is_searched
+            || self.broken_assumption.is_some()
+            || self.helpful.iter().any(|remedy| !self.is_for_developers(remedy))
+        {
             return None;
         }
         if self.fix.is_some() {

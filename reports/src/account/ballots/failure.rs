@@ -163,7 +163,8 @@ impl<'a> Failure<'a> {
         let owner = self.log.stored_at(Sector::Record, end)?.content.record()?.owner;
         let block = owner.map(|owner| (Sector::Block(owner.id), Loss::Claim));
         for (sector, loss) in [(Sector::Record, Loss::Record)].into_iter().chain(block) {
-            self.losses.extend(self.late_write_in(sector, end).map(|write| (write, loss)));
+            let late = self.late_write_in(sector, end).filter(|write| write.has_changed_meaning());
+            self.losses.extend(late.map(|write| (write, loss)));
         }
         self.flaw = Flaw::Blockade;
         self.losses.first().map(drop)

@@ -107,6 +107,14 @@ pub(super) struct Write {
 }
 
 impl Write {
+    /// Whether the sector said something else before this write landed. A record's writer does not count.
+    pub(super) fn has_changed_meaning(&self) -> bool {
+        match (self.replaced.map(|old| old.content), self.content) {
+            (Some(Content::Record(old)), Content::Record(new)) => (old.version, old.owner) != (new.version, new.owner),
+            (old, new) => old != Some(new),
+        }
+    }
+
     /// Returns the version and the winner that this write commits. `None`: it is no commit.
     pub(super) fn commit(&self) -> Option<(Lver, Candidate)> {
         let record = self.content.record()?;
@@ -231,6 +239,16 @@ impl BallotLog {
                     Some((lease, _)) if is_compared => self.leases.entry(lease).or_default().is_unknown = true,
                     Some((lease, sector)) => self.add_write(lease, host, sector, bytes, now),
                     None => {}
+                }
+            }
+            // The copy is a write of its own.
+            Event::Completed { disk, io, ending: sim_disk::Ending::WITH_COPY, .. } => {
+                for log in self.leases.values_mut() {
+                    if let Some(at) =
+                        log.writes.iter().rposition(|write| Some(&write.issued) == self.issued.get(&(disk, io)))
+                    {
+                        log.writes.insert(at + 1, Write { stored: None, replaced: None, ..log.writes[at] });
+                    }
                 }
             }
             Event::Chosen(Action::Land { landing, .. }) => self.landing = Some(landing),

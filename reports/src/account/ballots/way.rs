@@ -2,8 +2,8 @@
 //! them, and to what happened to that write and to the request that issued it.
 
 use super::failure::{Failure, Loss};
-use super::log::Write;
-use crate::account::facts::{Fact, Role};
+use super::log::{Sector, Write};
+use crate::account::facts::{Fact, Kind, Role};
 use crate::account::observer::RunRecord;
 use crate::account::{OddIo, Oddity, SECOND, State};
 use model::Instant;
@@ -60,7 +60,7 @@ impl Failure<'_> {
     }
 
     /// Whether a fault has hit none of the told writes: not while its request ran, not while it was in flight, and not
-    /// before a rejoin that matters.
+    /// before a rejoin that matters. A fault is no bystander either if it has made a sharer look dead.
     pub(in crate::account) fn is_bystander(&self, fact: &Fact, record: &RunRecord) -> bool {
         let Some(host) = fact.host.filter(|_| fact.role == Role::Fault) else { return false };
         let lasting = record.spans.iter().filter(|span| (span.host, span.from) == (host, fact.at));
@@ -69,15 +69,24 @@ impl Failure<'_> {
         let has_hit = |write: &Write| {
             write.host == host && ended >= write.asked.at && write.landed().is_none_or(|landed| fact.at <= landed.at)
         };
-        !self.told_writes().any(has_hit) && !self.is_before_rejoin(fact, record)
+        let has_lost_leases = record
+            .facts
+            .iter()
+            .any(|it| (it.kind, it.host) == (Kind::LeasesLost, fact.host) && (fact.at..=ended).contains(&it.at));
+        let takes_for_dead = |write: &Write| {
+            write.host != host
+                && Some(write.sector) == self.id_of(host).map(Sector::Block)
+                && write.replaced.is_some_and(|mark| (mark.issued.at..write.issued.at).contains(&fact.at))
+                && (ended >= write.asked.at || ended == fact.at || has_lost_leases)
+        };
+        !self.told_writes().any(|write| has_hit(write) || takes_for_dead(write)) && !self.is_before_rejoin(fact, record)
     }
 
     /// Whether a fault may have ended the instance of a host whose vote, mark or lease the steps are about.
     fn is_before_rejoin(&self, fact: &Fact, record: &RunRecord) -> bool {
-        use crate::account::Kind::Rejoined;
         let Some(host) = fact.host else { return false };
         let Some(id) = self.id_of(host) else { return false };
-        let is_of_host = |write: &&Write| write.sector == super::log::Sector::Block(id);
+        let is_of_host = |write: &&Write| write.sector == Sector::Block(id);
         let last_vote = self.log.writes.iter().filter(is_of_host).rfind(|write| write.issued.at <= fact.at);
         let Some(last_vote) = last_vote else { return false };
         // The block that the host had left must still matter: a told write has replaced it, or has committed its vote.
@@ -88,7 +97,8 @@ impl Failure<'_> {
                 .is_some_and(|(version, _)| last_vote.content.vote().is_some_and(|it| it.version == version));
             write.issued.at > fact.at && (is_replaced || is_committed)
         };
-        let has_rejoined = record.facts.iter().any(|it| (it.kind, it.host) == (Rejoined, fact.host) && it.at > fact.at);
+        let has_rejoined =
+            record.facts.iter().any(|it| (it.kind, it.host) == (Kind::Rejoined, fact.host) && it.at > fact.at);
         has_rejoined && self.told_writes().any(is_used)
     }
 }

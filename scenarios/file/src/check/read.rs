@@ -66,7 +66,12 @@ impl CheckPlan {
             ));
         };
         let plan = match kind.value {
-            Kind::Ballots => Plan::Ballots(read_ballot_plan(table, beyond)?),
+            Kind::Ballots => {
+                let plan = read_ballot_plan(table, beyond)?;
+                extras.ballots.interruptions = table.number_or_unlimited("interruptions")?.map(|count| count as u8);
+                extras.ballots.is_walked = table.flag("walks")?;
+                Plan::Ballots(plan)
+            }
             Kind::HostIds => Plan::HostIds(read_timed_plan(table, beyond)?),
             Kind::Leases => Plan::Leases(read_timed_plan(table, beyond)?),
             Kind::Machines => Plan::Machines(read_timed_plan(table, beyond)?),
@@ -84,6 +89,9 @@ impl CheckPlan {
             Kind::HostIds | Kind::Leases | Kind::Machines | Kind::Contender => table.number_or_default("tick")?,
         };
         let states = table.number("states")?.map(|found| found.value);
+        if extras.ballots.is_walked && states.is_none() {
+            return Err(table.error(table.at(), "walks", "states = N, the number of their steps", "no bound"));
+        }
         let long = table.flag("long")?;
         let followed = table.flag("followed")?;
         // The number of states, for each profile under which this state space can be searched.

@@ -365,6 +365,12 @@ pub static SECTIONS: &[Section] = sections! {
         "lasts": Duration, Means("see each fault below"), setting(RUNS);
         /// The hosts to which the fault may happen. `ghost-lands` ignores this key.
         "hosts": List("labels of hosts"), Means("all hosts"), setting(RUNS).needs(Need::ChoiceOfHost);
+        /// For `late-write`: when the write lands. The last two words need `beyond = true`.
+        "lands": Word(&[
+            ("before-answer", "The host gets its answer when the write has landed."),
+            ("after-error", "The write fails at some time before it lands, as on a soft NFS mount."),
+            ("twice", "The write succeeds soon, and a copy lands after `lasts`, as after a retry on another path."),
+        ]), Is("\"before-answer\""), fault(RUNS | BALLOTS);
         /// The only profile under which the fault happens. The key exists for files of earlier versions, and draws a
         /// warning: a fault that spares one profile makes a comparison unfair.
         "only": PROFILE, Means("all profiles"), setting(RUNS);
@@ -699,9 +705,10 @@ pub static SECTIONS: &[Section] = sections! {
         "crashes": NumberOrUnlimited(0, 8), Is("0"), fault(BALLOTS);
         /// How many writes may land late in all. Only one write at a time is late.
         "late_writes": NumberOrUnlimited(0, 8), Is("0"), fault(BALLOTS);
-        /// Whether late writes may land torn. Needs `late_writes`.
+        /// Whether a late write may damage its block, as `torn-inside` does and `torn` does not. Needs `late_writes`.
         "torn_blocks": Flag, NO, fault(BALLOTS);
-        /// How many I/Os may fail in all, whether or not they have taken effect. Needs `leases = "caw"`.
+        /// How many I/Os may fail in all, whether or not they have taken effect. With a classic lease, a read may time
+        /// out instead.
         "errors": NumberOrUnlimited(0, 8), Is("0"), fault(BALLOTS);
         /// Whether clients may also ask to share the lease.
         "shared": Flag, NO, setting(BALLOTS | CONTENDER);
@@ -710,8 +717,14 @@ pub static SECTIONS: &[Section] = sections! {
         /// Whether a host may stop renewing while its client goes on, which counts as a crash. Needs `leases = "caw"`,
         /// `timeout = false` and `watchdog = false`.
         "silent_hosts": Flag, NO, fault(BALLOTS);
-        /// Whether the search checks I-RESIDUE, too. Needs `leases = "caw"`.
+        /// Whether the search checks I-RESIDUE, too: the lease does not stay taken without a holder.
         "residue": Flag, NO, expectation(BALLOTS);
+        /// How often another host may act while the last one that acted still awaits an I/O. With 1, a search of three
+        /// hosts with faults can end.
+        "interruptions": NumberOrUnlimited(0, 8), Is("\"unlimited\""), setting(BALLOTS);
+        /// Whether stateright samples the world by random walks, of `states` steps in all. That proves nothing, but
+        /// reaches deep into a large world.
+        "walks": Flag, NO, setting(BALLOTS);
         /// Which promise the disk breaks. Needs `beyond = true`.
         "broken": Word(&[
             ("loses-writes", "The disk loses a completed write, like a cache without power."),

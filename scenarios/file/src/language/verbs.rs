@@ -235,8 +235,11 @@ const VERBS: &[Verb] = verbs! {
             "outcome": Text("name of an I/O fault"), Means("`effect` and `answer` decide");
             /// How long after its issue the I/O takes effect.
             "effect": Duration, Means("required without `outcome`");
-            /// How long after its issue the I/O is answered.
+            /// How long after its issue the I/O is answered. With `beyond = true`, a write that is answered before its
+            /// effect fails, and lands all the same. Otherwise the answer waits for the effect.
             "answer": Duration, Means("required without `outcome`");
+            /// Whether such a write lands and succeeds at `answer`, and lands again at `effect`.
+            "twice": Flag, NO;
             // The largest areas have 2,048 sectors.
             /// The sector of the area at which a read is cut in two pieces. `effect` is then the time at which the
             /// sectors before the cut are read. The event waits for a read that has sectors on both sides.
@@ -375,6 +378,8 @@ const VERBS: &[Verb] = verbs! {
             "all": Flag, NO;
         }
         /// The administrator uses a resource index. Needs an `[[index]]`.
+        /// Other events may ask for a lease that such an event creates before the first delete. These leases must get
+        /// the first areas of their index, in the order of the file. The recovery phase does not demand them.
         "index": Needed [] {
             /// Which `[[index]]` is meant, counted from 1.
             "index": Number(1, OPEN), Is("1");

@@ -2,12 +2,35 @@
 
 use super::Read;
 use super::cast::Cast;
+use crate::extras::{Extras, REPEATED_WRITES_MAX};
 use crate::faults::{Fault, Trigger};
 use crate::random::Range;
 use crate::reader::Reader;
 use crate::scenario::{Area, Command, IoOutcome};
+use crate::strays::is_answered_before_landing;
 
 impl Cast<'_> {
+    /// Reads the key `twice` of the event with this index and this command.
+    pub(super) fn read_twice(
+        &self,
+        table: &mut Reader<'_>,
+        index: usize,
+        command: &Command,
+        extras: &mut Extras,
+    ) -> Read<()> {
+        if !matches!(command, Command::Io { .. }) || !table.flag("twice")? {
+            return Ok(());
+        }
+        if !(self.beyond && is_answered_before_landing(command)) {
+            let expected = "a write with its answer before its effect, and beyond = true under [expect]";
+            return Err(table.error(table.at(), "twice", expected, "something else"));
+        }
+        let too_many =
+            || table.error(table.at(), "twice", format!("at most {REPEATED_WRITES_MAX} such events"), "more");
+        *extras.repeated_writes.iter_mut().find(|place| place.is_none()).ok_or_else(too_many)? = Some(index as u16);
+        Ok(())
+    }
+
     /// Reads the keys of `do = "io"`: which I/O is meant, and either its fault or the times of its effect and answer.
     pub(super) fn read_io_command(&self, table: &mut Reader<'_>) -> Read<Command> {
         let Some(write) = table.word("io", &[("write", true), ("read", false)])? else {
@@ -49,6 +72,14 @@ impl Cast<'_> {
                     let expected = "a fault, or effect = .. and answer = ..";
                     return Err(table.error(table.at(), "outcome", expected, "nothing"));
                 };
+                if answer.value.high < effect.value.low && !(self.beyond && write.value) {
+                    let how = if write.value {
+                        "; a write lands after its answer only with beyond = true under [expect]"
+                    } else {
+                        ""
+                    };
+                    table.remark_at(answer.at, format!("answer: it waits for the effect{how}"));
+                }
                 IoOutcome::Timed { effect: effect.value, answer: answer.value }
             }
         };

@@ -39,6 +39,7 @@ impl Cast<'_> {
                     || table.error(at, "do", format!("at most {SLOW_PERIODS_MAX} events with slow-io"), "more");
                 extras.slow_periods.set(free_places.next().ok_or_else(too_many)?, Some(self.read_slow_period(table)?));
             }
+            self.read_twice(table, index, &event.command, extras)?;
             self.new_names.note(&event.command, self.plans.lockspaces, self.plans.resources);
             Ok((at, event))
         })?;

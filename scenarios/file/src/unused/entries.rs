@@ -6,36 +6,36 @@ use toml::{Table, Value};
 
 /// A key of a file with its value. Each table of an array is an entry of its own.
 #[derive(Clone)]
-pub(super) struct Entry<'a> {
+pub(crate) struct Entry<'a> {
     /// The path of the table around the key, as in [`language::Key`].
-    pub(super) table: &'static str,
+    pub(crate) table: &'static str,
     /// That table as the file has it: `[faults.cut]`, `[[vm]]`.
     title: String,
-    pub(super) row: Row,
-    pub(super) value: &'a Value,
+    pub(crate) row: Row,
+    pub(crate) value: &'a Value,
     /// For a table of an array, and for its keys: the index of that table.
-    pub(super) index: usize,
+    pub(crate) index: usize,
     /// For the table of a fault, and for its keys.
-    pub(super) fault: Option<Fault>,
+    pub(crate) fault: Option<Fault>,
     /// For an event, and for its keys.
     verb: Option<&'static Verb>,
 }
 
 impl<'a> Entry<'a> {
     /// Returns the tables at the top of a file.
-    pub(super) fn all_of(file: &'a Table) -> Vec<Entry<'a>> {
+    pub(crate) fn all_of(file: &'a Table) -> Vec<Entry<'a>> {
         entries(file, "", None)
     }
 
     /// Returns the keys within this entry. Empty if it is no table.
-    pub(super) fn inner(&self) -> Vec<Entry<'a>> {
+    pub(crate) fn inner(&self) -> Vec<Entry<'a>> {
         match (self.row.kind, self.value) {
             (Kind::Table(path) | Kind::Tables(path, _), Value::Table(table)) => entries(table, path, Some(self)),
             _ => Vec::new(),
         }
     }
 
-    pub(super) fn written(&self) -> String {
+    pub(crate) fn written(&self) -> String {
         let key = self.row.key;
         match (self.row.kind, self.verb) {
             (Kind::Table(_), _) if self.fault.is_some() => format!("[faults.{key}]"),
@@ -48,13 +48,13 @@ impl<'a> Entry<'a> {
         }
     }
 
-    pub(super) fn has_default(&self) -> bool {
+    pub(crate) fn has_default(&self) -> bool {
         let text = self.value.as_str().map_or_else(|| self.value.to_string(), str::to_owned);
         matches!(self.row.missing, Missing::Is(_)) && self.row.default_text() == text
     }
 
     /// Whether the verb of the event accepts this key, but does not use it.
-    pub(super) fn is_only_tolerated(&self) -> bool {
+    pub(crate) fn is_only_tolerated(&self) -> bool {
         let is_this = |row: &Row| row.key == self.row.key;
         self.verb.is_some_and(|verb| verb.tolerated().any(is_this) && !verb.rows().any(is_this))
     }

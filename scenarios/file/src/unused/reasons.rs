@@ -1,12 +1,13 @@
 //! Decides whether a file meets what the row of a key asks for.
 
 use super::entries::Entry;
-use super::worlds::{self, Counterpart};
+use super::worlds;
 use crate::faults::Fault;
 use crate::language::usage::{BALLOTS, Need, POOL, RUNS, WITH_RESOURCE, WITH_TIME};
 use crate::profile::ProfileName;
 use crate::scenario::{Scenario, client_of};
 use crate::vms::{Resume, StorageKind};
+use crate::world::faults::{Counterpart, counterpart};
 use model::checker::faults::PlannedFault;
 use model::checker::plan::Plan;
 use toml::{Table, Value};
@@ -15,7 +16,8 @@ use toml::{Table, Value};
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Reason {
     /// With the value of `world`. The counterpart is `None` for all that is no fault.
-    NotInWorld(&'static str, Option<Counterpart>),
+    NotInWorld(&'static str, Option<(Fault, Counterpart)>),
+    AlwaysInWorld,
     OneLockspace,
     NoFaultKinds,
     OwnOfHosts,
@@ -50,6 +52,12 @@ pub(super) enum Reason {
 
 /// `None`: the entry is used.
 pub(super) fn why_unused(scenario: &Scenario, file: &Table, entry: &Entry<'_>) -> Option<Reason> {
+    // In a world of ballots, that duration decides whether an I/O times out.
+    if (entry.fault, entry.row.key, worlds::place_of(scenario).0) == (Some(Fault::SlowIo), "lasts", BALLOTS)
+        && counterpart(scenario, Fault::SlowIo) == Counterpart::Optional
+    {
+        return None;
+    }
     if entry.row.usage.places & worlds::place_of(scenario).0 == 0 {
         return Some(not_in_world(scenario, entry));
     }
@@ -68,7 +76,7 @@ fn not_in_world(scenario: &Scenario, entry: &Entry<'_>) -> Reason {
         (_, "drift_ppm") if !entry.has_default() => Some(Fault::Drift),
         _ => entry.fault,
     };
-    Reason::NotInWorld(worlds::place_of(scenario).1, fault.map(|fault| worlds::counterpart(scenario, fault)))
+    Reason::NotInWorld(worlds::place_of(scenario).1, fault.map(|fault| (fault, counterpart(scenario, fault))))
 }
 
 fn has_each_host_its_own(file: &Table, entry: &Entry<'_>) -> bool {
@@ -103,6 +111,10 @@ fn unmet(need: Need, scenario: &Scenario, entry: &Entry<'_>) -> Option<Reason> {
             (!matches!(plan, Some(Plan::Ballots(plan)) if !plan.silent_hosts), not_in_world(scenario, entry))
         }
         Need::ChoiceOfHost => (entry.fault != Some(Fault::GhostLands), Reason::AnyHost),
+        Need::JudgedFault if place != RUNS => match counterpart(scenario, entry.fault?) {
+            Counterpart::Always => (false, Reason::AlwaysInWorld),
+            other => (other == Counterpart::Optional, not_in_world(scenario, entry)),
+        },
         Need::JudgedFault => {
             let only = scenario.faults.get(entry.fault?).as_ref()?.only?;
             (is_judged(only), Reason::OnlyUnder(only))

@@ -2,7 +2,8 @@
 
 use super::Unused;
 use super::reasons::Reason;
-use super::worlds::Counterpart;
+use crate::faults::Fault;
+use crate::world::faults::Counterpart;
 use model::history::Property;
 use std::fmt;
 
@@ -30,6 +31,7 @@ impl fmt::Display for Unused {
 fn because(reason: Reason) -> String {
     let words: &str = match reason {
         Reason::NotInWorld(world, _) => &format!("a search with world = \"{world}\" does not use it"),
+        Reason::AlwaysInWorld => "such a search always has this fault",
         Reason::OneLockspace => "a search has only one lockspace",
         Reason::NoFaultKinds => "fault_kinds names no fault",
         Reason::OwnOfHosts => "each [[host]] has its own",
@@ -60,11 +62,10 @@ fn because(reason: Reason) -> String {
     words.to_owned()
 }
 
-fn advice(counterpart: Option<Counterpart>) -> String {
+fn advice(counterpart: Option<(Fault, Counterpart)>) -> String {
     match counterpart {
-        Some(Counterpart::Key(key)) => format!("Use {key} under [check] in its place."),
-        Some(Counterpart::Kind(kind)) => format!("Use fault_kinds = [\"{kind}\"] under [check] in its place."),
-        Some(Counterpart::Always) => "Remove it: such a search always has this fault.".to_owned(),
-        Some(Counterpart::Never) | None => "To test it, move it to a file without [check].".to_owned(),
+        Some((fault, Counterpart::Optional)) => format!("Use [faults.{fault}] in its place."),
+        Some((_, Counterpart::Always)) => "Remove it: such a search always has this fault.".to_owned(),
+        Some((_, Counterpart::Never)) | None => "To test it, move it to a file without [check].".to_owned(),
     }
 }

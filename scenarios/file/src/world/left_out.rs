@@ -1,17 +1,19 @@
 //! Says what a world leaves out, so that nobody takes "complete" for more than it is.
 
 use crate::check::CheckPlan;
+use crate::scenario::Scenario;
 use model::checker::contender::{ContenderPlan, SlowReads};
 use model::checker::plan::{BallotPlan, Plan, TimedPlan};
 use model::setup::Setup;
+use sim_disk::{IoFault, IoFaults};
 
 /// Returns the things that no state of the world has, each as a part of a sentence.
-pub(super) fn of_world(check: &CheckPlan, contender: Option<ContenderPlan>, setup: &Setup) -> Vec<&'static str> {
-    if let Some(plan) = contender {
+pub(super) fn of_world(world: &Scenario, check: &CheckPlan, setup: &Setup) -> Vec<&'static str> {
+    if let Some(plan) = world.contender() {
         return of_contender(plan, setup);
     }
     match &check.plan {
-        Plan::Ballots(plan) => of_ballots(plan, setup),
+        Plan::Ballots(plan) => of_ballots(plan, world.io_faults_of_world(), setup),
         Plan::HostIds(plan) => {
             with_time(plan, setup, &["leases and their programs", "a watchdog daemon that hangs as its host joins"])
         }
@@ -34,17 +36,17 @@ fn have_equal_timeouts(setup: &Setup) -> bool {
     setup.hosts.iter().all(|host| host.memberships[0].io_timeout == setup.hosts[0].memberships[0].io_timeout)
 }
 
-fn of_ballots(plan: &BallotPlan, setup: &Setup) -> Vec<&'static str> {
-    those_that_apply(&[
+fn of_ballots(plan: &BallotPlan, faults: IoFaults, setup: &Setup) -> Vec<&'static str> {
+    let mut all = those_that_apply(&[
         (true, "clocks, renewals and watchdogs (each host is told who is alive)"),
         (plan.crashes == Some(0), "crashes"),
-        (plan.late_writes == Some(0), "writes that reach the disk after sanlock has stopped waiting for them"),
-        (plan.errors == Some(0), "I/O errors"),
-        (!setup.lockspaces[0].format.is_caw(), "a write that lands in the middle of another host's read"),
         (!plan.shared, "leases that hosts share on purpose"),
         (setup.hosts.len() == 2, "a third host"),
         (true, "a second program on a host"),
-    ])
+    ]);
+    let missing = IoFault::ALL.iter().filter(|fault| fault.assumption().is_none() && !faults.contains(**fault));
+    all.extend(missing.map(|fault| fault.words()));
+    all
 }
 
 /// `of_kind` has what this kind of world with time leaves out.

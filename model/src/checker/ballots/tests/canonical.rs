@@ -301,3 +301,10 @@ fn canonical_states_stand_for_every_state_of_a_small_world_with_sharers() {
     let plan = BallotPlan { acquires: Some(1), shared: true, conversions: true, ..CALM };
     assert_eq!(compare_every_state(plan, |space| space.initial()[0]), 5_758);
 }
+
+#[test]
+fn canonical_states_stand_for_every_state_if_a_read_fails_or_times_out() {
+    let plan = BallotPlan { acquires: Some(2), errors: Some(1), ..CALM };
+    let starts = [Ballots::where_the_last_asks_once, Ballots::where_another_decided];
+    assert_eq!(starts.map(|start| compare_every_state(plan, start)), [29_635, 9_650]);
+}

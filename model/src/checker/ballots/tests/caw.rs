@@ -163,8 +163,8 @@ fn the_simulator_goes_wherever_two_hosts_go() {
 fn a_plan_must_fit_the_kind_of_lease() {
     let refusal = |setup, plan| Ballots::new(setup, plan).err().expect("it is refused");
     assert_eq!(
-        refusal(super::setup(2, Profile::HARDENED), UNANSWERED),
-        "expected compare-and-write leases for errors, found classic leases"
+        refusal(super::setup(2, Profile::HARDENED), SILENT),
+        "expected compare-and-write leases for silent_hosts, found classic leases"
     );
     let caw = setup(2, Profile::HARDENED, CALM);
     assert!(refusal(caw.clone(), BallotPlan { torn_blocks: true, ..CALM }).contains("classic leases for torn_blocks"));

@@ -1,0 +1,148 @@
+//! Notices when a run breaks an assumption that no daemon can keep, and has the rule by which an operator keeps it.
+
+use super::{Advice, Subject};
+use lease_core::api::{DiskId, Request, Setting};
+use model::history::{Property, Violation};
+use model::setup::{Host, ResourceIx, Setup};
+use model::{Action, Event, Instant};
+use sim_disk::IoId;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What has happened against an assumption of docs/concepts/fault-model.md. The value is its number.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
+pub enum BrokenAssumption {
+    /// A write has landed after its host had booted and used the disk again.
+    WriteOutlivedBoot = 7,
+    /// A write has landed after its answer.
+    StrayWrite = 13,
+    /// An old write of an index has formatted a lease that a host had taken since.
+    LateFormat = 14,
+    /// A child uses a lease, and sanlock was not told to keep the lockspace for it.
+    UndeclaredChild = 15,
+}
+
+impl BrokenAssumption {
+    /// Says in two sentences that the run is beyond the fault model, and why.
+    pub fn text(self) -> String {
+        let what = match self {
+            Self::WriteOutlivedBoot => "a write from before a reset reached the disk when its host used the disk again",
+            Self::StrayWrite => "a write reached the disk after sanlock had had its answer",
+            Self::LateFormat => "an old write formatted a lease of an index when another host had taken that lease",
+            Self::UndeclaredChild => "a child used the lease, and its lockspace was not declared as used-by-orphans",
+        };
+        format!("This run is beyond the fault model: {what}. That breaks assumption A{}.", self as u8)
+    }
+
+    pub(super) fn advice(self) -> Advice {
+        match self {
+            Self::WriteOutlivedBoot => Advice::new(
+                "Let a host wait after a reset",
+                "It must not join a lockspace until 8 io_timeouts and the watchdog's timeout have passed (140 s by default), \
+                 unless the storage has aborted its writes.",
+                "write-ends-before-the-reboot",
+            ),
+            Self::StrayWrite => Advice::new(
+                "Use storage on which an answer ends a write",
+                "The storage must abort a write before it fails or is repeated on another path. Where it does not, as \
+                 with a soft NFS mount, avoid shared leases, which one such write can erase. Of the exclusive ones, only \
+                 compare-and-write leases keep one owner.",
+                None,
+            ),
+            Self::LateFormat => Advice::new(
+                "Let no other host repeat a create that has not succeeded",
+                "First wait until the first host has no I/O in flight on that disk, or reset it and wait for 8 \
+                 io_timeouts and the watchdog's timeout (140 s by default).",
+                None,
+            ),
+            Self::UndeclaredChild => Advice::new(
+                "Declare the lockspace as used-by-orphans",
+                "After each join, run `sanlock client set_config -s LOCKSPACE -O 1`, and acquire the lease as persistent. \
+                 The watchdog then resets a host that loses its storage while it has such a lease.",
+                "child-works-on",
+            ),
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+struct OldWrite {
+    issued: Instant,
+    is_answered: bool,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Assumptions {
+    writes: BTreeMap<(DiskId, IoId), OldWrite>,
+    /// When the write that landed last was issued.
+    last_landed: Option<Instant>,
+    /// When each host booted last, and whether it has read the disk since.
+    boots: BTreeMap<Host, (Instant, bool)>,
+    taken: BTreeMap<ResourceIx, Instant>,
+    declared: BTreeSet<Host>,
+    undeclared_children: BTreeSet<Host>,
+    of_leases: BTreeMap<ResourceIx, BrokenAssumption>,
+}
+
+impl Assumptions {
+    pub(super) fn follow(&mut self, setup: &Setup, at: Instant, event: &Event) {
+        match *event {
+            Event::WriteIssued { disk, io, .. } => {
+                _ = self.writes.insert((disk, io), OldWrite { issued: at, is_answered: false })
+            }
+            Event::Completed { disk, io, .. } => {
+                _ = self.writes.entry((disk, io)).and_modify(|write| write.is_answered = true)
+            }
+            Event::ReadIssued { host, .. } => _ = self.boots.entry(host).and_modify(|(_, has_read)| *has_read = true),
+            Event::Landed { host, disk, io, offset, .. } => {
+                let (Some(write), Some(lease)) = (self.writes.get(&(disk, io)), setup.resource_at(disk, offset)) else {
+                    return;
+                };
+                self.last_landed = Some(write.issued);
+                if write.is_answered {
+                    self.of_leases.insert(lease, BrokenAssumption::StrayWrite);
+                } else if self.boots.get(&host).is_some_and(|(booted, has_read)| *has_read && write.issued < *booted) {
+                    self.of_leases.insert(lease, BrokenAssumption::WriteOutlivedBoot);
+                }
+            }
+            Event::UseBegins { resource, .. } => _ = self.taken.insert(resource, at),
+            Event::Overwritten { resource, .. }
+                if setup.pool.is_none() && self.last_landed < self.taken.get(&resource).copied() =>
+            {
+                self.of_leases.insert(resource, BrokenAssumption::LateFormat);
+            }
+            Event::Told {
+                host,
+                request: Request::SetConfig { setting: Setting::UsedByOrphans, .. },
+                result: Ok(_),
+                ..
+            } => {
+                self.declared.insert(host);
+                self.undeclared_children.remove(&host);
+            }
+            Event::Chosen(Action::LeaveChild { host, .. }) if !self.declared.contains(&host) => {
+                _ = self.undeclared_children.insert(host)
+            }
+            Event::Up { host, .. } => {
+                self.boots.insert(host, (at, false));
+                self.declared.remove(&host);
+                self.undeclared_children.remove(&host);
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the assumption that was broken for the lease or for a host of this violation, if there is one.
+    pub(super) fn behind(&self, violation: &Violation, setup: &Setup) -> Option<BrokenAssumption> {
+        let lease = match violation.subject {
+            Some(Subject::Lease(lease)) => Some(lease),
+            Some(Subject::Machine(vm)) if violation.property != Property::Up => setup.vms[usize::from(vm.0)].lease,
+            _ => None,
+        };
+        let has_child = matches!(violation.property, Property::Exclusion | Property::Deadline)
+            && violation.hosts.iter().any(|host| self.undeclared_children.contains(host));
+        lease
+            .and_then(|lease| self.of_leases.get(&lease).copied())
+            .or(has_child.then_some(BrokenAssumption::UndeclaredChild))
+    }
+}

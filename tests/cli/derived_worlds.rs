@@ -1,0 +1,135 @@
+//! `check` takes an ordinary scenario, and says what its worlds have covered.
+
+use crate::support::{
+    assert_has, assert_misuse, depth, folder, is_deep, json, leaselab_in, read, root, run, sanlock_is_installed,
+};
+use scenarios::{Case, DerivedWorlds};
+use std::path::PathBuf;
+
+fn desk(name: &str, text: &str) -> PathBuf {
+    let folder = folder(&format!("derived-{name}"));
+    std::fs::create_dir(folder.join("all")).unwrap();
+    std::fs::write(folder.join("all/my.toml"), text).unwrap();
+    folder
+}
+
+#[test]
+fn the_file_of_the_readme_has_two_owners_by_a_torn_write_within_the_fault_model() {
+    let folder = desk("readme", &read(&root().join("examples/three-faults.toml")));
+    let text = run(&folder, "check all/my.toml --trace my.trace", 0);
+    assert_has(
+        &text,
+        &[
+            "Two hosts owned",
+            "was torn",
+            "I-AGREE 2 hosts ask once",
+            "I-EX 2 hosts ask twice",
+            "no slower I/O",
+            "[faults.torn] one_in",
+        ],
+    );
+    assert!(!read(&folder.join("my.trace")).contains("rotten"));
+    run(&folder, "gate my.trace", 1);
+    if sanlock_is_installed() {
+        assert_has(&run(&folder, "confirm my.trace --sanlock /usr/sbin/sanlock", 0), &["Confirmed: two hosts"]);
+    }
+    if is_deep() {
+        let text = run(&folder, "check all/my.toml --profile hardened", 0);
+        assert_has(&text, &["complete 2 hosts ask twice", "bounded 3 hosts", "crashes and comes back", "a torn write"]);
+    }
+}
+
+#[test]
+fn lines_that_no_world_uses_are_named_and_change_no_status() {
+    let text = "cluster = { hosts = 2, io_timeout = '10..20' }\nfaults = { torn = {}, hang-up = {} }\n\
+                resource = [{}, {}]\nevent = [{ at = '9s', host = 'A', do = 'kill-wdmd' }]\n";
+    let folder = desk("unused", text);
+    let text = run(&folder, "check all/my.toml --json out.json", 0);
+    assert_has(
+        &text,
+        &["[faults.torn]", "[faults.hang-up]", "kill-wdmd", "each further [[resource]]", "above its lower end"],
+    );
+    let searches = json(&folder.join("out.json"))["searches"][0]["derived"]["searches"].clone();
+    let extents: Vec<_> = searches.as_array().unwrap().iter().map(|it| it["extent"].as_str().unwrap()).collect();
+    assert_eq!(extents, ["complete", "complete", "complete", "sampled"]);
+    run(&folder, "check all/my.toml --budget 1ms", 3);
+    assert_misuse(&leaselab_in(&desk("alone", "cluster.hosts = 1"), "check all/my.toml"), &["two or more hosts"]);
+}
+
+#[test]
+fn a_path_with_slower_io_than_the_file_says_so() {
+    let file = "run.profile = 'sanlock_3_8_5'\ndisk.sector = 4096\nfaults.torn.lasts = '1s'";
+    assert_has(
+        &run(&desk("slower", file), "check all/my.toml", 1),
+        &["more than the file allows: a write that takes 10 seconds"],
+    );
+}
+
+#[test]
+fn a_takeover_has_the_timeouts_of_the_file_in_any_order_of_hosts() {
+    for (hosts, world) in
+        [("{}, { watchdog = 20 }", "B takes over from A"), ("{ watchdog = 20 }, {}", "A takes over from B")]
+    {
+        let file = format!("host = [{hosts}]\nexpect.beyond = true\nrun.profile = 'sanlock_3_8_5'");
+        assert_has(&run(&desk("timeouts", &file), "check all/my.toml", 1), &[&format!("I-EX {world}")]);
+    }
+}
+
+#[test]
+fn an_expectation_hides_no_cut_search_no_other_violation_and_not_its_own_absence() {
+    let file = "disk.sector = 4096\nfaults = { torn = {}, power-loss = {} }\nrun.profile = 'sanlock_3_8_5'\nexpect.sanlock_3_8_5.I-AGREE = 0";
+    let text = run(&desk("cut", file), "check all/my.toml --max-memory 8M", 3);
+    assert_has(&text, &["I-AGREE 2 hosts ask once"]);
+    assert!(!text.contains("reaches the expected"), "{text}");
+    let text = run(&desk("other", &file.replace("I-AGREE", "I-EX")), "check all/my.toml", 1);
+    assert_has(&text, &["I-AGREE is violated", "I-EX 2 hosts ask twice"]);
+    let file = "cluster.hosts = 2\nexpect.hardened.I-EX = 0";
+    let text = run(&desk("absent", file), "check all/my.toml", 0);
+    assert_has(&text, &["none reaches the expected I-EX", "`leaselab simulate` runs all of it"]);
+}
+
+#[test]
+fn a_fault_for_one_profile_is_in_the_worlds_of_that_profile() {
+    for (only, status) in [("hardened", 1), ("sanlock_3_8_5", 0)] {
+        let file = format!(
+            "cluster.hosts = 2\nfaults.late-write = {{ only = '{only}', lands = 'twice' }}\nexpect.beyond = true"
+        );
+        run(&desk("only", &file), "check all/my.toml --profile hardened", status);
+    }
+}
+
+#[test]
+fn a_gate_and_a_folder_derive_worlds_only_on_request() {
+    let file = "cluster.hosts = 2\nrun = { profile = 'sanlock_3_8_5', duration = '60s' }\nworkload.style = 'failover'";
+    let folder = desk("request", file);
+    run(&folder, "gate all --quick", 0);
+    assert_has(&run(&folder, "gate all --quick --derive-worlds", 1), &["leaselab check all/my.toml"]);
+    assert_misuse(&leaselab_in(&folder, "check all"), &["--derive-worlds"]);
+    run(&folder, "check all --derive-worlds", 1);
+    assert!(!leaselab::ModelCheck::new(folder.join("all/my.toml")).run().unwrap().is_green());
+}
+
+#[test]
+fn each_scenario_with_two_hosts_has_valid_worlds() {
+    let drawn =
+        (0..depth(60, 600)).flat_map(|seed| ["generated", "generated5"].map(|series| format!("{series}-{seed}")));
+    let all = scenarios::catalogue().into_iter().chain(drawn.filter_map(|name| scenarios::generated_named(&name)));
+    let mut wrong = Vec::new();
+    for scenario in all.filter(|scenario| scenario.hosts.len() > 1) {
+        let is_valid = |(_, world): &(_, scenarios::Scenario)| {
+            let case = Case::new(world, world.usual_profile(), 0);
+            case.setup.check(&case.limits)
+        };
+        let result = DerivedWorlds::of(&scenario, scenario.usual_profile())
+            .and_then(|derived| derived.worlds.iter().try_for_each(is_valid));
+        wrong.extend(result.err().map(|why| format!("{}: {why}", scenario.name)));
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn the_word_paxos_leads_to_its_worlds() {
+    let folder = folder("derived-paxos");
+    assert_has(&run(&folder, "list paxos", 0), &["check-paxos-2"]);
+    assert_has(&run(&folder, "check paxos --profile sanlock_3_8_5", 0), &["3 of 3 searches"]);
+}
