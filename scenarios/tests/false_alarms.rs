@@ -107,6 +107,18 @@ fn an_owner_is_alive_if_the_last_scan_saw_a_change() {
     assert!(verdict.holds(), "{verdict}");
 }
 
+/// Two scans are more than 8N apart, although the stall between them is shorter.
+#[test]
+fn a_scan_is_late_only_from_the_next_renewal_on() {
+    let scenario = Scenario::parse("stall", "stall.toml", include_str!("data/scan-after-a-stall.toml")).unwrap();
+    // In this one, the scan before the stall comes during the write of its renewal.
+    let drawn = scenarios::generated(7_917_528);
+    for (scenario, seed) in (0..60).map(|seed| (&scenario, seed)).chain([(&drawn, 7_917_528)]) {
+        let verdict = simulate(scenario, ProfileName::Hardened, seed, &mut ()).verdict;
+        assert!(verdict.holds(), "{seed}: {verdict}");
+    }
+}
+
 /// While a join waits for a host id, another host with a longer io_timeout takes and frees it.
 #[test]
 fn a_join_waits_by_the_io_timeout_of_its_first_look() {

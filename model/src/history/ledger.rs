@@ -93,9 +93,11 @@ pub(super) struct HostInstance {
     pub(super) renewed: Option<Time>,
     /// The last two scans of the other hosts' records, newest first.
     pub(super) looked: [Instant; 2],
-    /// For each of these scans: from when on a change of a record may be new to it. `None` for a first scan, and after a
-    /// gap of the failure age, when a change shows no life any more.
+    /// For each of these scans: from when on a change of a record may be new to it. `None` for a first scan, and for one
+    /// that is late by the failure age, when a change shows no life any more.
     pub(super) news_since: [Option<Instant>; 2],
+    /// When the first renewal ended whose records the last scan has not seen.
+    scan_due: Option<Instant>,
     /// When the last read of the area was issued that has returned data, and the read that the last scan has used.
     area_reads: [Option<Instant>; 2],
     /// The stamps of the last two successes (join or renewal) that a scan followed, newest first.

@@ -288,6 +288,8 @@ impl Ledger {
                     instance.io += took;
                     let read = completed.filter(|io| io.area_read.is_some() && io_succeeded(completion));
                     instance.area_reads[0] = read.map(|io| io.issued).or(instance.area_reads[0]);
+                    let write = completed.filter(|io| io.writes.is_some() && io.issued > instance.looked[0]);
+                    instance.scan_due = instance.scan_due.or(write.map(|_| at));
                     // A thread that awaits its I/O could not end before now, so its time to leave begins again.
                     instance.leaves = instance.leaves.map(|since| awaited_until.unwrap_or(since));
                 }
@@ -581,7 +583,9 @@ impl Ledger {
                 if let Some(instance) = ledger.instance_mut(lockspace) {
                     let gap =
                         Times::of(&facts.setup.hosts[usize::from(host.0)].config).until_failed(instance.io_timeout);
-                    let is_soon = at.micros_since(instance.looked[0]) < gap * 1_000_000;
+                    // The main loop may take a second, by a clock that drifts.
+                    let due = instance.scan_due.take().map_or(instance.looked[0], |due| due.after_micros(2_000_000));
+                    let is_soon = at < due.after_micros(gap * 1_000_000);
                     instance.news_since = [instance.area_reads[1].filter(|_| is_soon), instance.news_since[0]];
                     instance.area_reads[1] = instance.area_reads[0];
                     instance.looked = [at, instance.looked[0]];
