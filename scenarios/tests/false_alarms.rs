@@ -119,6 +119,16 @@ fn a_scan_is_late_only_from_the_next_renewal_on() {
     }
 }
 
+/// After the stall, a renewal fails and is repeated within one second.
+#[test]
+fn two_reads_in_one_second_are_one_observation() {
+    let faults = "[faults]\nio-error.one_in = 8\nslow-io.one_in = 4\nnear-timeout.one_in = 20";
+    let text = format!("{}{faults}", include_str!("data/scan-after-a-stall.toml"));
+    let scenario = Scenario::parse("stall", "stall.toml", &text).unwrap();
+    let verdict = simulate(&scenario, ProfileName::Hardened, 3882, &mut ()).verdict;
+    assert!(verdict.holds(), "{verdict}");
+}
+
 /// While a join waits for a host id, another host with a longer io_timeout takes and frees it.
 #[test]
 fn a_join_waits_by_the_io_timeout_of_its_first_look() {

@@ -100,6 +100,8 @@ pub(super) struct HostInstance {
     scan_due: Option<Instant>,
     /// When the last read of the area was issued that has returned data, and the read that the last scan has used.
     area_reads: [Option<Instant>; 2],
+    /// When these two reads ended.
+    area_read_ends: [Instant; 2],
     /// The stamps of the last two successes (join or renewal) that a scan followed, newest first.
     looked_after: [Second; 2],
     /// When the first scan after the third success took place, or [`Instant::NEVER`] before that. From then on, the

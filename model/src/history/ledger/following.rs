@@ -288,6 +288,7 @@ impl Ledger {
                     instance.io += took;
                     let read = completed.filter(|io| io.area_read.is_some() && io_succeeded(completion));
                     instance.area_reads[0] = read.map(|io| io.issued).or(instance.area_reads[0]);
+                    instance.area_read_ends[0] = read.map_or(instance.area_read_ends[0], |_| at);
                     let write = completed.filter(|io| io.writes.is_some() && io.issued > instance.looked[0]);
                     instance.scan_due = instance.scan_due.or(write.map(|_| at));
                     // A thread that awaits its I/O could not end before now, so its time to leave begins again.
@@ -586,7 +587,12 @@ impl Ledger {
                     // The main loop may take a second, by a clock that drifts.
                     let due = instance.scan_due.take().map_or(instance.looked[0], |due| due.after_micros(2_000_000));
                     let is_soon = at < due.after_micros(gap * 1_000_000);
-                    instance.news_since = [instance.area_reads[1].filter(|_| is_soon), instance.news_since[0]];
+                    // The table counts whole seconds, so two reads in one second are one observation.
+                    let [end, earlier_end] = instance.area_read_ends;
+                    let is_same_second = end > earlier_end && end < earlier_end.after_micros(1_000_000);
+                    let since = instance.news_since[0].filter(|_| is_same_second).or(instance.area_reads[1]);
+                    instance.news_since = [since.filter(|_| is_soon), instance.news_since[0]];
+                    instance.area_read_ends[1] = end;
                     instance.area_reads[1] = instance.area_reads[0];
                     instance.looked = [at, instance.looked[0]];
                     let [last, before] = instance.looked_after;
