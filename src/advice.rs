@@ -6,9 +6,10 @@
 
 use crate::interrupt::may_go_on;
 use page::remedies::{Count, Proof, Remedy, lost_leases};
-use scenarios::{ProfileName, Range, Scenario};
+use scenarios::{ProfileName, Range, Scenario, Transport};
 use tune::advice::{Advice, candidates};
-use tune::formulas::{POLLING_INTERVAL, Setting};
+use tune::edits;
+use tune::formulas::Setting;
 use tune::scripted;
 
 /// What the proof of a remedy counts.
@@ -20,15 +21,22 @@ pub(crate) fn for_incident(scenario: &Scenario) -> Option<Advice> {
     Advice::of(&scripted::outages(scenario), scripted::io_timeout(scenario))
 }
 
-/// Returns the advice as one paragraph. If it raises the io_timeout, the paragraph names the `no_path_retry` that goes
+/// Returns the advice as one paragraph. If it raises the io_timeout, the paragraph names the wait for storage that goes
 /// with it, and the price. `watchdog` is the fire timeout, in seconds.
-pub(crate) fn paragraph(advice: &Advice, watchdog: f64) -> String {
-    format!("{}. {}", advice.title(), explanation(advice, watchdog))
+pub(crate) fn paragraph(advice: &Advice, scenario: &Scenario, watchdog: f64) -> String {
+    format!("{}. {}", advice.title(), explanation(advice, scenario, watchdog))
 }
 
 /// Returns the warning for an io_timeout in a scenario. `None`: it needs none, or all lockspaces are those of LVM.
 pub(crate) fn warning(scenario: &Scenario, io_timeout: u32) -> Option<String> {
     tune::advice::warning(io_timeout).filter(|_| scenario.lockspaces.len() > scenario.lvm.groups.len())
+}
+
+/// Returns the warning for a scenario in which a host serves a storage. `None`: no host does.
+pub(crate) fn of_servers(scenario: &Scenario) -> Option<String> {
+    let has_server = (0..scenario.storages.len()).any(|storage| scenario.server(storage).is_some());
+    has_server
+        .then(|| format!("A storage is gone while the host that serves it is. {}", explain::settings::SERVED_BY_HOST))
 }
 
 /// Appends the [`warning`] to a text about the advice, if that needs one.
@@ -40,26 +48,25 @@ pub(crate) fn with_warning(text: String, advice: &Advice, scenario: &Scenario) -
 }
 
 /// Returns [`paragraph`] without its first sentence.
-fn explanation(advice: &Advice, watchdog: f64) -> String {
+fn explanation(advice: &Advice, scenario: &Scenario, watchdog: f64) -> String {
     if !advice.raises() {
         return advice.reason();
     }
     let [old, new] =
         [advice.current, advice.io_timeout].map(|seconds| Setting { io_timeout: seconds.into(), watchdog });
-    format!(
-        "{} {}. With multipath, also set no_path_retry {} under overrides, and polling_interval {POLLING_INTERVAL} \
-         under defaults.",
-        advice.reason(),
-        tune::words::price(&old, &new),
-        advice.settings(watchdog).no_path_retry
-    )
+    let storage = if scenario.site().is_some_and(|site| site.storage == Transport::Nfs) {
+        format!("A soft mount of NFS then needs `{}`", edits::options(tune::wait::fitting_mount(&new)))
+    } else {
+        format!("With multipath, also {}", edits::words_for_multipath(advice.settings(watchdog).no_path_retry))
+    };
+    format!("{} {}. {storage}.", advice.reason(), tune::words::price(&old, &new))
 }
 
 /// Returns what the page of an incident says about the io_timeout, with the counts of replays. Empty for other
 /// scenarios.
 pub(crate) fn remedies(scenario: &Scenario, profile: ProfileName) -> Vec<Remedy> {
     let Some(advice) = for_incident(scenario) else { return Vec::new() };
-    let text = explanation(&advice, scripted::setting(scenario).watchdog);
+    let text = explanation(&advice, scenario, scripted::setting(scenario).watchdog);
     if !advice.raises() {
         return vec![Remedy::new(advice.title(), with_warning(text, &advice, scenario), None)];
     }

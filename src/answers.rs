@@ -141,8 +141,10 @@ impl Answers<'_> {
             run.scenario.external.is_some() || run.mutant.is_some() || !self.invocation.behaviours.is_empty();
         // Plain seeds say little about a failure that a route has led to.
         let is_plain = !self.options.guided && self.options.route.is_plain();
-        // No user can choose the moment of an outage.
-        let is_moved = self.invocation.parsed_settings().value(scenarios::moments::DELAY_KEY).is_some();
+        // No user can choose the moment or the length of an outage.
+        let settings = self.invocation.parsed_settings();
+        let is_moved =
+            settings.value(scenarios::moments::DELAY_KEY).or(settings.value(scenarios::moments::LENGTH_KEY)).is_some();
         if run.verdict != Claim::Violated(Property::Up) || is_moved || has_other_changes || !is_plain {
             return false;
         }

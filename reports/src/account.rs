@@ -15,6 +15,7 @@ mod facts;
 mod headlines;
 mod logged;
 mod lvm;
+mod narrator;
 mod observer;
 mod odd_ios;
 mod outage;
@@ -23,6 +24,7 @@ mod requests;
 mod rules;
 mod spans;
 mod steps;
+mod stranded;
 mod tally;
 mod terms;
 mod together;
@@ -32,15 +34,16 @@ mod words;
 
 pub use advice::advice;
 #[doc(hidden)]
-pub use advice::{advice_for_lvm, longest_reconnect, surviving_io_timeout, tune_command};
+pub use advice::{advice_for_lvm, longest_reconnect, price_of_nfs_4, surviving_io_timeout, tune_command};
 pub use aftermath::aftermath;
 pub use assumptions::BrokenAssumption;
 pub use ballots::{BallotPicture, PictureCell, PictureRow};
 pub use facts::Fact;
-pub(crate) use facts::{Kind, Narrator, Place};
+pub(crate) use facts::{Kind, Place};
 pub use logged::LogLine;
 pub use lvm::{Advice, Period};
 pub use model::history::Subject;
+pub(crate) use narrator::Narrator;
 pub use observer::Observer;
 pub use odd_ios::{OddIo, Oddity};
 pub use rules::{Rule, rule};
@@ -113,6 +116,8 @@ pub struct Account {
     pub odd_ios: Vec<OddIo>,
     /// What has taken the run beyond the fault model before its violation.
     pub broken_assumption: Option<BrokenAssumption>,
+    /// Whether VMs could not fail over, because their storage had gone with a host.
+    pub has_stranded_vms: bool,
     /// The times in which a VM, a volume or a lease could not work.
     pub downtimes: Vec<model::harm::Downtime>,
     /// The hosts that have booted before the verdict.
@@ -233,6 +238,16 @@ impl Account {
             Verdict::Asserted { at, what } => violation::assertion(case, &record, *at, what, verdict.is_own_failure()),
         };
         together::merge_steps(&mut finding.steps, Names(&case.setup), &record);
+        let is_about_downtime = verdict.holds() || verdict.property() == Some(model::history::Property::Up.id());
+        let has_stranded_vms = is_about_downtime && stranded::explain(&mut finding, case, &record);
+        if is_about_downtime
+            && finding
+                .steps
+                .iter()
+                .any(|step| matches!(step.kind, Kind::MachineKilled | Kind::LeasesLost | Kind::MachinePaused))
+        {
+            finding.lead.extend(price_of_nfs_4(case.scenario).filter(|_| record.harm.has_lost_leases));
+        }
         let ballot = failed_ballot.map(|failure| failure.picture(&finding.steps));
         finding.lead.splice(..0, aftermath::origin_sentence(origin, case));
         finding.lead.extend(broken_assumption.map(BrokenAssumption::text));
@@ -251,6 +266,7 @@ impl Account {
             spans,
             odd_ios,
             broken_assumption,
+            has_stranded_vms,
             downtimes: harm.downtimes,
             booted,
             ballot,

@@ -7,6 +7,7 @@
 mod decision;
 mod headline;
 mod pairs;
+pub mod sweep;
 mod table;
 mod worst;
 
@@ -49,9 +50,13 @@ impl Estimate {
 
     /// Estimates the share of the runs in which a host lost its leases.
     pub fn lost_leases(runs: &[Harm]) -> Estimate {
-        let lost = runs.iter().filter(|run| run.has_lost_leases).count();
-        let (low, high) = clopper_pearson(lost as u64, runs.len() as u64, 0.95);
-        Estimate { value: lost as f64 / runs.len() as f64, low, high: Some(high), is_lower_bound: false }
+        Estimate::share(runs, |run| run.has_lost_leases)
+    }
+
+    fn share(runs: &[Harm], counts: impl Fn(&Harm) -> bool) -> Estimate {
+        let count = runs.iter().filter(|run| counts(run)).count();
+        let (low, high) = clopper_pearson(count as u64, runs.len() as u64, 0.95);
+        Estimate { value: count as f64 / runs.len() as f64, low, high: Some(high), is_lower_bound: false }
     }
 
     /// Estimates the downtime in seconds that this `share` of all downtimes does not exceed. `None` if nothing was

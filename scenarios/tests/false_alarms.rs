@@ -136,3 +136,32 @@ fn a_join_waits_by_the_io_timeout_of_its_first_look() {
     let verdict = simulate(&scenario, ProfileName::Sanlock51, 1960, &mut ()).verdict;
     assert_ne!(verdict.property(), Some("I-HOSTID"), "{verdict}");
 }
+
+/// The daemon cannot know that the process has not heard of its grant.
+#[test]
+fn a_persistent_share_that_is_granted_after_the_exit_is_an_orphan() {
+    let scenario = Scenario::parse("share", "share.toml", include_str!("data/unheard-share.toml")).unwrap();
+    for seed in 0..20 {
+        let verdict = simulate(&scenario, ProfileName::Hardened, seed, &mut ()).verdict;
+        assert!(verdict.holds(), "{seed}: {verdict}");
+    }
+}
+
+/// wdmd stands still twice in a row, each time for less than a second, with a watchdog of 2 s.
+#[test]
+fn short_stalls_in_a_row_explain_a_reset() {
+    let scenario = scenarios::generated_named("generated5-8713301").unwrap();
+    let verdict = simulate(&scenario, ProfileName::Hardened, 8_713_301, &mut ()).verdict;
+    assert!(verdict.holds(), "{verdict}");
+}
+
+/// In the first, a host leaves during a read with `read_extend = 600`. In the second, a VM migrates to a host whose
+/// answers are lost.
+#[test]
+fn a_long_read_delays_a_leave_and_a_migrated_vm_is_not_started_again() {
+    for (series, seed) in [("generated5", 9_113_309), ("generated", 9_109_687)] {
+        let scenario = scenarios::generated_named(&format!("{series}-{seed}")).unwrap();
+        let verdict = simulate(&scenario, ProfileName::Hardened, seed, &mut ()).verdict;
+        assert!(verdict.holds(), "{seed}: {verdict}");
+    }
+}

@@ -96,6 +96,7 @@ impl Answers<'_> {
                 text += "The numbers cover all runs together. ";
             }
             text += &format!("{SPLIT_BRAIN}\n\n");
+            text.extend(crate::advice::of_servers(subject.scenario).map(|warning| warning + "\n\n"));
         }
         if let Some(reason) = harm.reason() {
             text += &format!("{reason} ");

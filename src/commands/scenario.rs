@@ -28,7 +28,7 @@ pub(crate) enum Arguments {
     /// Write a commented scenario to start from: for a lease, VMs or shared LVM, or from a recipe for a common failure
     #[command(after_help = crate::help::DONE_OR_MISUSE)]
     New(new::New),
-    /// Create a scenario that repeats an incident, from the files that operators have afterwards
+    /// Create a scenario of an incident or of a running cluster, from the logs and outputs of its hosts
     Import(Import),
     /// Print the file of a built-in scenario, to start your own from
     #[command(after_help = crate::help::DONE_OR_MISUSE)]
@@ -169,16 +169,24 @@ fn remark_on_files(imported: &Imported, dumps: &[&Source]) {
 fn what_was_imported(imported: &Imported, path: &Path) -> Result<String, Misuse> {
     let name = path.display().to_string();
     let scenario = Scenario::parse("incident", &name, &imported.text)?;
+    let has_server = crate::advice::of_servers(&scenario).is_some();
     let content = if scenario.incident.is_some() {
         format!(
             "It describes this failure:\n  {}\nCompare the events in its first lines with what you know. Its comments \
              mark what leaselab had to assume.",
             shown(scenario.title())
         )
+    } else if has_server {
+        format!(
+            "Your files show no failure, so it asks:\n  {}\nIts first lines say what leaselab has assumed and left out.",
+            shown(scenario.title())
+        )
     } else {
         "It has the leases that your files show. To try a failure on them, add an [[event]] to it.".to_owned()
     };
     let (cluster, command) = (hosts_and_vms(&scenario), how_to_simulate(path));
+    // Only a single run is told step by step.
+    let command = if has_server { format!("{} --seed 0\n", command.trim_end()) } else { command };
     Ok(format!("Wrote {}, a scenario for {cluster}. {content}\n{command}", shown(&name)))
 }
 

@@ -211,7 +211,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 
     outputs.write_scenario(&study)?;
     print_headline(&study, screen)?;
-    screen.lines(&words::answer(&study))?;
+    // A command that a narrow terminal has broken could not be pasted.
+    let has_commands = study.answer.plan.is_some() && arguments.detail() != Detail::Brief;
+    if has_commands { screen.say(&words::answer(&study)) } else { screen.lines(&words::answer(&study)) }?;
     if let Outages::Assumed { rate, length } = &study.outages
         && arguments.simulate
     {

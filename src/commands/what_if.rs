@@ -2,6 +2,8 @@
 //! compares the harm: lost leases, killed machines, resets and downtime. The recommended io_timeout comes from the
 //! crate `tune`.
 
+mod sweep;
+mod values;
 mod words;
 
 use crate::advice;
@@ -16,6 +18,7 @@ use crate::selection::{self, Kind, command_line};
 use clap::Args;
 use reports::account::{Harm, harm};
 use reports::what_if::{Column, Comparison, Differences, Estimate, Recommendation};
+use scenarios::moments::LENGTH_KEY;
 use scenarios::{Case, ProfileName, Scenario, Settings};
 use std::ops::Range;
 use std::path::PathBuf;
@@ -39,13 +42,19 @@ pub(crate) struct Arguments {
     /// io_timeout), lock_args (such as persist,notimeout, or default), kill_command, kill_command_takes and adopt.
     /// For faults: latency, sector, mix, or the name of a fault with its rate, as in torn=10 or power-loss=2min.
     /// Repeat the option for each choice. A single choice is compared with the scenario as it is
-    #[arg(long, value_name = "KEY=VALUE,...", required = true)]
+    #[arg(long, value_name = "KEY=VALUE,...", required_unless_present = "sweep")]
     set: Vec<Settings>,
+    /// Try each value of one setting, or of outage, which is the length of the outages: io_timeout=5..30, with a step
+    /// as in outage=30s..3min:10s, or a list as in no_path_retry=4,16,64. B is included. One --set may give all of
+    /// them further settings. Each value gets 200 seeds by default
+    #[arg(long, value_name = "KEY=A..B")]
+    sweep: Option<values::Values>,
     /// Let each outage of the scenario last this long, such as 143s
     #[arg(long, alias = "length", value_name = "D", value_parser = duration)]
     outage: Option<Duration>,
     /// The runs to make with each choice, by their numbers (seeds). B is excluded; a single number N means 0..N
     #[arg(long, value_name = "A..B", value_parser = seeds, default_value = "0..1000")]
+    #[arg(default_value_if("sweep", clap::builder::ArgPredicate::IsPresent, "0..200"))]
     seeds: Range<u64>,
     /// The simulated sanlock, in place of the one that the scenario names under [run]. A choice that needs sanlock 5
     /// selects sanlock_5_1 [default: sanlock_3_8_5]
@@ -56,9 +65,12 @@ pub(crate) struct Arguments {
     /// Add confidence intervals, further figures, each VM's downtime, and the known flaws of each kind of lease
     #[arg(short, long)]
     verbose: bool,
-    /// Write the figures as JSON (format leaselab-what-if, version 1)
+    /// Write the figures as JSON (format leaselab-what-if or leaselab-sweep, version 1)
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
+    /// Write the figures of a sweep as CSV
+    #[arg(long, value_name = "FILE", requires = "sweep")]
+    csv: Option<PathBuf>,
     /// Write the figures as a page
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
@@ -90,6 +102,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let [scenario] = &selection::scenarios(std::slice::from_ref(&arguments.scenario), Kind::Stories)?[..] else {
         return Err(Misuse::new(format_args!("{}: expected one scenario, found several", arguments.scenario)));
     };
+    if let Some(values) = &arguments.sweep {
+        return sweep::run(arguments, scenario, values, screen);
+    }
     let json = Destination::of(arguments.json.as_deref(), Content::Json, arguments.force)?;
     let page = Destination::of(arguments.report.as_deref(), Content::Page, arguments.force)?;
     // A single choice is compared with the scenario as it is.
@@ -105,10 +120,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
                 comparison.columns.push(column);
                 all_runs.push(runs);
             }
-            Err(stop) => {
-                screen.prose(&words::stop(&stop, settings))?;
-                return Ok(if matches!(stop, Stop::Asserted { .. }) { 1 } else { 3 });
-            }
+            Err(stop) => return stopped(&stop, settings, screen),
         }
     }
     let setup = Case::new(&work.variants[0], work.profile, arguments.seeds.start).setup;
@@ -131,6 +143,11 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         screen.say(&format!("Page: {}\n", page.path().display()))?;
     }
     Ok(0)
+}
+
+fn stopped(stop: &Stop, settings: &Settings, screen: &mut Screen) -> Result<u8, Misuse> {
+    screen.prose(&words::stop(stop, settings))?;
+    Ok(if matches!(stop, Stop::Asserted { .. }) { 1 } else { 3 })
 }
 
 /// Why a comparison ends without a result.
@@ -169,9 +186,9 @@ impl<'a> Work<'a> {
         let is_replay = scenario.incident.is_some() && scripted::has_outage(scenario);
         let is_about_timeout = is_replay || changes_timeout && scripted::has_outage(scenario);
         // As in the gate, a limit on harm must hold at each moment.
-        let draws_moment = is_about_timeout || scenarios::moments::must_try_all(scenario);
+        let draws_moment = is_about_timeout || changes_length(choices) || scenarios::moments::must_try_all(scenario);
         // Without a timeout, no io_timeout decides whether an outage costs the leases.
-        let wants_advice = is_about_timeout && !variants.iter().all(lacks_timeout);
+        let wants_advice = is_about_timeout && !changes_length(choices) && !variants.iter().all(lacks_timeout);
         let advice = if wants_advice { advice_for(scenario, &variants, arguments.outage) } else { None };
         Ok(Work { arguments, scenario, choices, variants, profile, is_replay, draws_moment, advice })
     }
@@ -188,7 +205,8 @@ impl<'a> Work<'a> {
         let Work { arguments, scenario, variants, advice, .. } = self;
         let watchdog = variants.iter().map(|variant| scripted::setting(variant).watchdog).fold(f64::MAX, f64::min);
         let of_timeouts = [self.io_timeout_warning(), watchdog_warning(watchdog)].into_iter().flatten();
-        let unjudged = scenarios::Gaps::of_unchecked_runs(scenario).filter(|_| is_own(scenario));
+        let unjudged =
+            scenarios::Gaps::of_unchecked_runs(scenario).filter(|_| is_own(scenario) && arguments.sweep.is_none());
         Comparison {
             scenario: scenario.name.clone(),
             profile: self.profile.id(),
@@ -200,9 +218,14 @@ impl<'a> Work<'a> {
             advice: advice.as_ref().map(|advice| Recommendation {
                 io_timeout: advice.io_timeout,
                 survives_all: advice.outlasting.is_none(),
-                text: advice::paragraph(advice, watchdog),
+                text: advice::paragraph(advice, scenario, watchdog),
             }),
-            warnings: of_timeouts.chain(scenario.without_effect()).chain(unjudged).collect(),
+            warnings: of_timeouts
+                .chain(scenario.without_effect())
+                .chain(advice::of_servers(scenario))
+                .chain(unjudged)
+                .chain(words::drawn(self.choices))
+                .collect(),
             kinds_of_lease: words::kinds_of_lease(self, true),
             io_timeout: scripted::io_timeout(scenario),
             watchdog: scripted::setting(scenario).watchdog as u32,
@@ -229,6 +252,12 @@ impl<'a> Work<'a> {
         if !self.scenario.lvm.is_empty() && column.volumes_written_twice.is_none() && column.never_joined.value == 0.0 {
             return Err(Stop::NoVolume { reasons: column.not_tested });
         }
+        let lost_leases_at_logged_moment = is_replay.then(|| Estimate::lost_leases(&logged));
+        Ok((Column { lost_leases_at_logged_moment, ..self.with_timeouts(column, settings, variant) }, runs))
+    }
+
+    /// Adds to a column what follows from the settings of its `variant` without any run.
+    fn with_timeouts(&self, column: Column, settings: &Settings, variant: &Scenario) -> Column {
         let (setting, io_timeout) = (scripted::setting(variant), scripted::io_timeout(variant));
         // Without a kill command, or without a watchdog, no_path_retry does not decide about a reset.
         let groups = &variant.lvm.groups;
@@ -236,21 +265,23 @@ impl<'a> Work<'a> {
             groups.is_empty() || groups.iter().any(|group| group.kill_command.is_some() && group.has_watchdog);
         let retries = settings.value("no_path_retry").and_then(|text| text.parse::<Retries>().ok());
         let hangs = variant.lvm.release.hangs_in_adoption();
-        let column = Column {
+        Column {
             io_timeout,
             is_enough: self.advice.as_ref().is_none_or(|advice| advice.is_met_by(io_timeout)),
-            is_caw: variant.formats_under(profile).any(|format| format.is_caw()),
+            is_caw: variant.formats_under(self.profile).any(|format| format.is_caw()),
             adoption_fails: groups.iter().any(|group| group.adopt && (group.persist || hangs)),
             needs_fencing: lacks_timeout(variant),
             fences_itself: lacks_timeout(variant) && !stays_blocked(variant),
             can_reset_hosts: must_end_in_time && retries.is_some_and(|retries| !retries.fits(&setting)),
-            lost_leases_at_logged_moment: is_replay.then(|| Estimate::lost_leases(&logged)),
             watchdog: setting.watchdog as u32,
             watchdog_too_short: watchdog_warning(setting.watchdog).is_some(),
             ..column
-        };
-        Ok((column, runs))
+        }
     }
+}
+
+fn changes_length(choices: &[&Settings]) -> bool {
+    choices.iter().any(|choice| choice.value(LENGTH_KEY).is_some())
 }
 
 fn lacks_timeout(variant: &Scenario) -> bool {
@@ -267,10 +298,6 @@ fn stays_blocked(variant: &Scenario) -> bool {
 /// Returns a variant of the scenario for each choice, ready for a comparison. `outage` replaces the length of its
 /// outages.
 fn variants(scenario: &Scenario, choices: &[&Settings], outage: Option<Duration>) -> Result<Vec<Scenario>, Misuse> {
-    let with_settings = |choice: &&Settings| {
-        scenario.to_compare_with(choice).map_err(|why| Misuse::new(format_args!("--set {choice}: {why}")))
-    };
-    let mut variants = choices.iter().map(with_settings).collect::<Result<Vec<_>, _>>()?;
     match outage {
         Some(_) if !scripted::has_outage(scenario) => {
             return Err(Misuse::new(format_args!(
@@ -282,16 +309,24 @@ fn variants(scenario: &Scenario, choices: &[&Settings], outage: Option<Duration>
             let (most, found) = (OUTAGE_MAX.as_secs(), long.as_secs());
             return Err(Misuse::new(format_args!("--outage: expected at most {most} s, found {found} s")));
         }
-        Some(lasts) => {
-            let lasts = scenarios::Range::exactly(lasts.as_micros() as u64);
-            for variant in &mut variants {
-                scripted::set_length(variant, lasts);
-            }
-        }
-        None => {}
+        _ => {}
     }
+    let with_settings = |choice: &&Settings| {
+        let changed = scenario.to_compare_with(&with_outage(choice, outage));
+        changed.map_err(|why| Misuse::new(format_args!("--set {choice}: {why}")))
+    };
+    let mut variants = choices.iter().map(with_settings).collect::<Result<Vec<_>, _>>()?;
     scripted::make_comparable(&mut variants);
     Ok(variants)
+}
+
+/// Adds the length of `--outage` to settings that have none.
+fn with_outage(settings: &Settings, outage: Option<Duration>) -> Settings {
+    let mut all = settings.clone();
+    if let (Some(length), None) = (outage, settings.value(LENGTH_KEY)) {
+        all.0.push((LENGTH_KEY.to_owned(), format!("{}s", length.as_secs_f64())));
+    }
+    all
 }
 
 /// Returns the advice for the outages of the scenario. An incident gets that of its page, unless `outage` changes its

@@ -124,7 +124,9 @@ impl Content<'_> {
                     && (names_format || has_key("vm_lease_indices") || has_key("recommended") && has_key("io_timeout"))
             }
             Content::Junit => text.lines().nth(1).is_some_and(|line| line.starts_with("<testsuites name=\"leaselab\"")),
-            Content::Csv => text.starts_with("io_timeout,watchdog,"),
+            Content::Csv => {
+                ["io_timeout,watchdog,", "setting,value,standing,"].iter().any(|head| text.starts_with(head))
+            }
             Content::Markdown => {
                 text.starts_with("| mutant | what is broken |")
                     || text.lines().nth(2).is_some_and(|line| line.starts_with("Generated, not written: by "))

@@ -81,8 +81,10 @@ fn an_expectation_hides_no_cut_search_no_other_violation_and_not_its_own_absence
     let text = run(&desk("cut", file), "check all/my.toml --max-memory 8M", 3);
     assert_has(&text, &["I-AGREE 2 hosts ask once"]);
     assert!(!text.contains("reaches the expected"), "{text}");
-    let text = run(&desk("other", &file.replace("I-AGREE", "I-EX")), "check all/my.toml", 1);
-    assert_has(&text, &["I-AGREE is violated", "I-EX 2 hosts ask twice"]);
+    let text = run(&desk("other", &file.replace("I-AGREE", "I-EX")), "check all/my.toml", 0);
+    assert_has(&text, &["I-EX is violated, as expected", "I-AGREE 2 hosts ask once"]);
+    let text = run(&desk("worse", file), "check all/my.toml", 1);
+    assert_has(&text, &["I-EX is violated"]);
     let file = "cluster.hosts = 2\nexpect.hardened.I-EX = 0";
     let text = run(&desk("absent", file), "check all/my.toml", 0);
     assert_has(&text, &["none reaches the expected I-EX", "`leaselab simulate` runs all of it"]);
@@ -96,6 +98,12 @@ fn a_fault_for_one_profile_is_in_the_worlds_of_that_profile() {
         );
         run(&desk("only", &file), "check all/my.toml --profile hardened", status);
     }
+}
+
+#[test]
+fn no_fix_is_suggested_for_a_path_that_breaks_an_assumption() {
+    let text = run(&folder("derived-beyond"), "check write-lands-twice --profile sanlock_3_8_5", 0);
+    assert_has(&text, &["Make sure that it cannot happen"]);
 }
 
 #[test]

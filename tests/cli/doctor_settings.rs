@@ -70,7 +70,7 @@ fn ovirt_takes_its_nfs_timeouts_from_the_engine() {
         ("soft,timeo=100,retrans=3", 1, "Custom Connection Parameters"),
         ("soft,timeo=250,retrans=3", 1, "can fail after 100 s, although the leases survive 148 s"),
         ("soft,timeo=250,retrans=9", 1, "waits for 250 s"),
-        ("soft,timeo=250,retrans=1,vers=4.2", 1, "can fail after 100 s"),
+        ("soft,timeo=250,retrans=1,vers=4.2", 1, "can fail after 50 s"),
         ("hard,timeo=250,retrans=5", 1, "waits for ever"),
         ("soft,timeo=250,retrans=6", 0, "!oVirt's defaults"),
     ] {
@@ -84,7 +84,7 @@ fn ovirt_takes_its_nfs_timeouts_from_the_engine() {
 fn the_hosted_engine_has_its_own_mount_options_and_io_timeout() {
     let vdsm = ("vdsm/vdsm.conf", "[sanlock]\nio_timeout = 25\n");
     for (conf, exit, said) in [
-        ("domainType=nfs\nmnt_options=\n", 1, "Set mnt_options=timeo="),
+        ("domainType=nfs\nmnt_options=\n", 1, "Set `mnt_options=timeo="),
         ("domainType=nfs3\r\nmnt_options=timeo=250,retrans=6\r\n", 0, "!hosted engine's domain:"),
         ("domainType=iscsi\n", 0, "!hosted engine's domain:"),
     ] {
@@ -253,7 +253,12 @@ fn shared_lvm_needs_no_lock_manager_unless_vdsm_starts_the_vms() {
 
 #[test]
 fn a_watchdog_of_one_second_is_neither_armed_nor_accepted() {
-    let said = ["without a watchdog", "first set watchdog_fire_timeout = 60 on all hosts", "!after 0 s", "!-g 0"];
+    let said = [
+        "without a watchdog",
+        "first set `watchdog_fire_timeout = 60` in /etc/sanlock/sanlock.conf on all hosts",
+        "!after 0 s",
+        "!-g 0",
+    ];
     check(&sample("--etc watchdog-off"), 1, &said);
     check(&sample("--etc watchdog-one-second"), 1, &["resets a healthy host"]);
     let running = "daemon n1\n    use_watchdog=1\n    watchdog_fire_timeout=1\n    \
@@ -285,6 +290,10 @@ fn the_grace_must_fit_the_advised_watchdog() {
     for armed in [0, 1] {
         let conf = format!("use_watchdog = {armed}\nwatchdog_fire_timeout = 1\nkill_grace_seconds = 60\n");
         let output = with_files("advised-grace", &[("sanlock.conf", &conf)], "--etc .");
-        check(&output, 1, &["watchdog_fire_timeout = 60 on all hosts", "option -g 40", "!-g 0"]);
+        check(
+            &output,
+            1,
+            &["`watchdog_fire_timeout = 60` in /etc/sanlock/sanlock.conf on all hosts", "option -g 40", "!-g 0"],
+        );
     }
 }

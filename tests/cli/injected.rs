@@ -93,6 +93,32 @@ fn the_steps_have_what_has_acted_and_lack_what_only_looks_alike() {
 fn the_steps_say_why_a_sharer_looked_dead() {
     let command = "simulate classic-sharer-expires-without-timeout --profile sanlock_5_1 --seed 0 --property I-EX";
     assert_has(&run(&folder("injected-sharer"), command, 0), &["Host A lost its storage"]);
+    for (file, seed, present, absent) in [
+        ("sharer-cut", 1, "5:00 Host A", "Host C lost"),
+        ("sharer-cannot-write", 0, "host A to its lockspace failed", "Host C lost"),
+        ("judge-with-a-wrong-clock", 5, "clock of host B", "Host C lost"),
+        ("sharer-with-a-clock-step", 0, "5:00 Host A", "time of day"),
+        ("host-id-never-taken", 0, "froze", "Host C lost"),
+    ] {
+        let command = format!("simulate my.toml --profile sanlock_5_1 --property I-EX --seed {seed}");
+        let text = unwrapped(&run(&desk(file), &command, 1));
+        assert!(text.contains(present) && !text.contains(absent), "{file}: {text}");
+    }
+}
+
+/// Each file breaks a rule or a step of `tune`, or has what `doctor` warns of.
+#[test]
+fn the_harms_that_advice_guards_against_are_real() {
+    for (file, seeds, harm) in [
+        ("reinstalled-planned-outage", "--seed 0", "killed"),
+        ("reinstalled-long-outage", "--seed 0", "reset"),
+        ("leave-too-early", "--seed 0", "killed"),
+        ("autostart-in-an-outage", "--seeds 300", "I-EX"),
+        ("autostart-tuned", "--seeds 300", "I-EX"),
+        ("broken-mirror", "--seeds 10", "Two hosts"),
+    ] {
+        assert_has(&run(&desk(file), &format!("simulate my.toml {seeds}"), 1), &[harm]);
+    }
 }
 
 #[test]

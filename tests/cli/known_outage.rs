@@ -185,7 +185,7 @@ fn too_low_a_no_path_retry_is_named() {
             format!("defaults {{\n polling_interval {interval}\n}}\noverrides {{\n no_path_retry {retries}\n}}\n");
         std::fs::write(folder.join("multipath.conf"), text).expect("it can be written");
         let text = run(&folder, "doctor --etc .", status);
-        assert_eq!(text.contains(&format!("no_path_retry {} fits", 120 / interval)), status == 1, "{text}");
+        assert_eq!(text.contains(&format!("Set `no_path_retry {}`", 120 / interval)), status == 1, "{text}");
     }
     let text = text_of("tune --length 75s --io-timeout 15 --no-path-retry 4");
     assert!(text.starts_with("With no_path_retry 4, I/O can fail") && text.contains("too low"), "{text}");

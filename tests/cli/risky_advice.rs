@@ -551,7 +551,7 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         input: |_, evidence| tune_for("ovirt", if evidence { 75 } else { 20 }),
     },
     Advice {
-        words: ", and restart vdsmd",
+        words: "systemctl restart vdsmd",
         evidence: "a tested setting differs from today's",
         source: "vdsm, doc/io-timeouts.md",
         input: |_, evidence| tune_for("ovirt", if evidence { 75 } else { 400 }),
@@ -563,16 +563,34 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         input: |_, evidence| tune_for("ovirt-hosted", if evidence { 75 } else { 400 }),
     },
     Advice {
-        words: "shut down the VMs, and stop libvirt's daemon",
+        words: "Shut down all VMs, and let none start",
         evidence: "a tested setting differs from today's",
         source: "libvirt, virLockManagerSanlockInit",
         input: |_, evidence| tune_for("libvirt", if evidence { 75 } else { 400 }),
     },
     Advice {
-        words: "on each, and restart wdmd and sanlock",
-        evidence: "the advice counts on a watchdog timeout that the hosts are not known to have",
-        source: "sanlock reads sanlock.conf only when it starts",
-        input: |_, evidence| format!("tune --length 75s --watchdog {}", if evidence { 70 } else { 60 }),
+        words: "systemctl stop 'libvirtd*.socket'",
+        evidence: "a new io_timeout",
+        source: "libvirt, virLockManagerSanlockInit",
+        input: |_, evidence| tune_for("libvirt", if evidence { 75 } else { 400 }),
+    },
+    Advice {
+        words: "systemctl stop ovirt-ha-agent",
+        evidence: "a new io_timeout",
+        source: "the scenario mixed-io-timeouts",
+        input: |_, evidence| tune_for("ovirt-hosted", if evidence { 75 } else { 400 }),
+    },
+    Advice {
+        words: "Shut down all VMs, containers",
+        evidence: "a new io_timeout",
+        source: "the scenario lvm-new-timeout",
+        input: |_, evidence| tune_for("lvm", if evidence { 75 } else { 400 }),
+    },
+    Advice {
+        words: "systemctl restart ovirt-engine",
+        evidence: "an outage of about five minutes",
+        source: "oVirt's engine, ConfigValues",
+        input: |_, evidence| tune_for("ovirt", if evidence { 290 } else { 400 }),
     },
     Advice {
         words: "So first shut down the VMs and all else that uses the leases, and stop the lockspace",
@@ -690,7 +708,7 @@ const OF_PROCEDURES: &str = "--lockstart|--lock-start|--lockstop|--lock-stop|--d
     --lockopt adopt|--lockopt force|--setpersist|--persist|dmsetup remove|wipe_table|systemctl start|systemctl stop|\
     systemctl restart|systemctl edit";
 /// Texts that name such a command, and do not advise it for LVM.
-const MENTIONS: [&str; 10] = [
+const MENTIONS: [&str; 13] = [
     // Steps for oVirt and libvirt, which stop no lock service.
     "systemctl stop ovirt-ha-agent ovirt-ha-broker vdsmd",
     "systemctl stop 'libvirtd*.socket' libvirtd.service",
@@ -704,6 +722,10 @@ const MENTIONS: [&str; 10] = [
     "lvmlockctl --drop {group} gave up",
     "Repeat the command without `--lockopt adopt`",
     "`systemctl restart`",
+    // These are no services of locks.
+    "systemctl restart ovirt-engine",
+    "systemctl restart vdsmd",
+    "systemctl start libvirtd",
 ];
 
 #[test]

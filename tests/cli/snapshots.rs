@@ -358,21 +358,21 @@ fn tune_recommends_from_an_assumption() {
             lockspace (the shared area of leases) on all hosts. Then follow the line for
             your product on each host:
             * For oVirt, set `io_timeout = 13` under [sanlock] in
-              /etc/vdsm/vdsm.conf.d/99-local.conf.
+              /etc/vdsm/vdsm.conf.d/zz-io_timeout.conf.
             * For LVM and Incus, start lvmlockd with `--sanlock-timeout 13`.
-            * For libvirt with auto_disk_leases, set `io_timeout = 13` in qemu-sanlock.conf.
-            * For libvirt with <lease> elements in the VMs' XML, add `-o 13` to your own
-              `sanlock client add_lockspace` command.
+            * For libvirt with auto_disk_leases, set `io_timeout = 13` in
+              /etc/libvirt/qemu-sanlock.conf.
+            * For a <lease> of libvirt, join with `sanlock client add_lockspace -o 13`.
             How long I/O waits for the storage must fit the io_timeout:
-            * For NFS, mount with `soft,timeo=130,retrans=7`. In oVirt, set Timeout 130 and
-              Retransmissions 7 in each storage domain's Custom Connection Parameters
-              instead. nfs(5) warns that `soft` can corrupt data silently. Use it only if
+            * For NFS, mount with `soft,timeo=130,retrans=7`. In oVirt, set Timeout 130 in
+              each domain's Custom Connection Parameters, and set Retransmissions 7 in the
+              same place. nfs(5) warns that `soft` can corrupt data silently. Use it only if
               the mount holds nothing but leases and VM disks with `cache='none'` and
               `error_policy='stop'`.
-            * For multipath, set `no_path_retry 20` under overrides and `polling_interval 5`
-              under defaults, in a file in /etc/multipath/conf.d. With `queue` or a
-              no_path_retry above 23, a long outage can make the watchdog reset hosts. But
-              if hosts boot from the SAN, keep `no_path_retry queue` for that boot disk.
+            * For multipath, set `no_path_retry 20` under overrides, and set
+              `polling_interval 5` under defaults, in a file in /etc/multipath/conf.d. With
+              `queue` or a no_path_retry above 23, hosts can be reset. But if hosts boot
+              from the SAN, give that boot disk `no_path_retry queue` under multipaths.
 
             Not tested. The advice is calculated, and adds no safety margin. It assumes
             io_timeout 10 today, a watchdog timeout of 60 s, sanlock 3.8.5, and no hosted
@@ -414,21 +414,21 @@ fn tune_recommends_from_logs() {
             lockspace (the shared area of leases) on all hosts. Then follow the line for
             your product on each host:
             * For oVirt, set `io_timeout = 25` under [sanlock] in
-              /etc/vdsm/vdsm.conf.d/99-local.conf.
+              /etc/vdsm/vdsm.conf.d/zz-io_timeout.conf.
             * For LVM and Incus, start lvmlockd with `--sanlock-timeout 25`.
-            * For libvirt with auto_disk_leases, set `io_timeout = 25` in qemu-sanlock.conf.
-            * For libvirt with <lease> elements in the VMs' XML, add `-o 25` to your own
-              `sanlock client add_lockspace` command.
+            * For libvirt with auto_disk_leases, set `io_timeout = 25` in
+              /etc/libvirt/qemu-sanlock.conf.
+            * For a <lease> of libvirt, join with `sanlock client add_lockspace -o 25`.
             How long I/O waits for the storage must fit the io_timeout:
-            * For NFS, mount with `soft,timeo=250,retrans=6`. In oVirt, set Timeout 250 and
-              Retransmissions 6 in each storage domain's Custom Connection Parameters
-              instead. nfs(5) warns that `soft` can corrupt data silently. Use it only if
+            * For NFS, mount with `soft,timeo=250,retrans=6`. In oVirt, set Timeout 250 in
+              each domain's Custom Connection Parameters, and set Retransmissions 6 in the
+              same place. nfs(5) warns that `soft` can corrupt data silently. Use it only if
               the mount holds nothing but leases and VM disks with `cache='none'` and
               `error_policy='stop'`.
-            * For multipath, set `no_path_retry 37` under overrides and `polling_interval 5`
-              under defaults, in a file in /etc/multipath/conf.d. With `queue` or a
-              no_path_retry above 37, a long outage can make the watchdog reset hosts. But
-              if hosts boot from the SAN, keep `no_path_retry queue` for that boot disk.
+            * For multipath, set `no_path_retry 37` under overrides, and set
+              `polling_interval 5` under defaults, in a file in /etc/multipath/conf.d. With
+              `queue` or a no_path_retry above 37, hosts can be reset. But if hosts boot
+              from the SAN, give that boot disk `no_path_retry queue` under multipaths.
 
             Not tested. The advice is calculated, and adds no safety margin. It assumes a
             watchdog timeout of 60 s, sanlock 3.8.5, and no hosted engine in oVirt. oVirt's
@@ -470,9 +470,9 @@ fn what_if_compares_two_timeouts() {
             What to do. Consider io_timeout 51. It is the shortest that survives an outage
             of 300 s, whenever that begins. The price is a slower failover: a lease of a
             dead host is free after about 469 s instead of 141 s. With multipath, also set
-            no_path_retry 68 under overrides, and polling_interval 5 under defaults. Never
-            change the io_timeout host by host, or two hosts can own one lease. `leaselab
-            tune` says where to set it, and how.
+            `no_path_retry 68` under overrides, and set `polling_interval 5` under defaults,
+            in a file in /etc/multipath/conf.d. Never change the io_timeout host by host, or
+            two hosts can own one lease. `leaselab tune` says where to set it, and how.
             Warning: with sanlock 5.1.1, do not use an io_timeout above 29. That release has
             a bug: a host that has just joined the cluster can then take the lease of a
             healthy host although nothing has failed, and both keep it. This can happen with
@@ -505,6 +505,7 @@ fn doctor_reads_the_status_of_a_daemon() {
               1. the daemon: if sanlock is ever killed and started again, it lets other hosts take leases that programs here still use.
                  This needs no action now. But after a crash of sanlock, reset the host before you start sanlock again.
                  To see in a simulation what can happen: leaselab simulate daemon-crash --profile sanlock_3_8_5
+              2. nfs2: it may be a host, and serves /export/sd2 by NFS. If it dies, each VM with its disk or lease there stops, also on other hosts, and cannot fail over. That includes the hosted engine. Without it, no other VM is started again either, so nothing fails over.
 
             tests/data/samples/incident/node2.status-D:
               daemon e8046fd6-e3e2-4817-a86e-64088cdac572.node2.examp, sanlock 3.8.5

@@ -28,7 +28,7 @@ fn assert_is_short(text: &str) {
 }
 
 /// Whether one of the first seeds of a file fails with some settings, as a gate runs it.
-fn is_red(file: &Path, settings: &str, seeds: u64) -> bool {
+pub(crate) fn is_red(file: &Path, settings: &str, seeds: u64) -> bool {
     let scenario = Scenario::parse("outage", "outage.toml", &read(file)).expect("it is well-formed");
     let scenario = scenario.to_judge_with(&settings.parse().expect("they are settings")).expect("it can have them");
     (0..seeds).any(|seed| {
@@ -44,13 +44,12 @@ fn a_hosted_engine_on_nfs_gets_settings_steps_and_a_gate() {
     assert_is_short(&text);
     let has = [
         "an outage of 100 s kills each VM",
-        "Set `io_timeout = 19` under [sanlock] in /etc/vdsm/vdsm.conf.d/99-local.conf (required)",
-        "`watchdog_interval = 38` under [spm] in that file, since vdsm advises",
-        "twice the io_timeout there (recommended)",
+        "Set `io_timeout = 19` under [sanlock] in /etc/vdsm/vdsm.conf.d/zz-io_timeout.conf (required)",
+        "`watchdog_interval = 38` under [spm] in /etc/vdsm/vdsm.conf.d/zz-watchdog_interval.conf (recommended)",
         // The engine refuses both as mount options.
         "Set Timeout 190 in each domain's Custom Connection Parameters (required)",
         "Set Retransmissions 7 in the same place (required)",
-        "`mnt_options=timeo=190,retrans=7` in hosted-engine.conf",
+        "`mnt_options=timeo=190,retrans=7` in /etc/ovirt-hosted-engine/hosted-engine.conf",
         "oVirt's developers have tested oVirt only with io_timeout 10.",
         "a test that passes still reports killed VMs",
     ];
@@ -86,15 +85,15 @@ fn libvirt_gets_both_places_of_the_io_timeout_and_a_boot_disk_keeps_its_queue() 
     assert_is_short(&text);
     let has = [
         "15 s to reconnect after the outage (measured on one test cluster",
-        "With auto_disk_leases, set `io_timeout = 20` in qemu-sanlock.conf",
-        "add `-o 20` to your own `sanlock client add_lockspace` command",
-        "`no_path_retry 31` under overrides (required)",
+        "With auto_disk_leases, set `io_timeout = 20` in /etc/libvirt/qemu-sanlock.conf",
+        "join with `sanlock client add_lockspace -o 20`",
+        "`no_path_retry 31` under overrides in /etc/multipath/conf.d/zz-no_path_retry.conf (required)",
         "boot disk `no_path_retry queue` under multipaths",
     ];
     let lacks = ["vdsm", "oVirt", "timeo="];
     check(&text, &has, &lacks);
     let steps = run(&folder, "tune --length 100s --product libvirt --storage iscsi --hosts 2", 0);
-    check(&steps, &["stop libvirt's daemon with its sockets", "sanlock client rem_lockspace"], &lacks);
+    check(&steps, &["stop libvirt's daemon with its sockets", "rem_lockspace -s"], &lacks);
     for settings in ["no_path_retry=16", "no_path_retry=queue"] {
         assert!(is_red(&folder.join("o.toml"), settings, 2), "{settings}");
     }
@@ -204,13 +203,13 @@ fn half_a_statement_and_an_impossible_one_are_refused() {
     is_misuse("tune --length 90s --lvm --storage nfs", &["expected iscsi or fc"]);
     is_misuse("tune --length 90s --lvm --product ovirt --storage fc", &["expected --product lvm"]);
     is_misuse("tune --length 90s --product ovirt --storage nfs --no-path-retry 4", &["found nfs"]);
-    is_misuse("scenario new host-dies --product ovirt --storage nfs", &["found host-dies"]);
+    is_misuse("scenario new endless-queue --product ovirt --storage nfs", &["found endless-queue"]);
     assert!(leaselab("tune --length 90s --lvm").status.success());
 }
 
 /// Returns the answer of `tune` for two hosts, in one line.
 fn advice(folder: &Path, options: &str) -> String {
-    unwrapped(&run(folder, &format!("tune --hosts 2 {options}"), 0))
+    unwrapped(&run(folder, &format!("tune --hosts 2 {options}"), 0).replace("\\\n", ""))
 }
 
 #[track_caller]
@@ -240,21 +239,21 @@ fn a_join_during_the_outage_needs_the_wait_at_each_boot() {
 fn the_watchdog_is_set_and_verified_while_all_hosts_are_out() {
     let folder = folder("stated-watchdog");
     for (product, seconds, leave, join) in [
-        ("ovirt", 180, "hosts into maintenance", "activate the hosts"),
-        ("ovirt-hosted", 20, "rem_lockspace", "reboot them"),
-        ("libvirt", 20, "rem_lockspace", "Start libvirt"),
-        ("lvm", 20, "tell you to wait", "the rest of those steps"),
+        ("ovirt", 180, "hosts into maintenance", "Activate the hosts"),
+        ("ovirt-hosted", 20, "rem_lockspace", "systemctl reboot"),
+        ("libvirt", 20, "rem_lockspace", "start libvirt"),
+        ("lvm", 20, "--lockstop", "--lockstart"),
     ] {
         let options = format!("--length {seconds}s --product {product} --storage iscsi --release 5.1.1 --watchdog 70");
-        let required = "`watchdog_fire_timeout = 70` in sanlock.conf (required)";
+        let required = "`watchdog_fire_timeout = 70` in /etc/sanlock/sanlock.conf (required)";
         assert_order(
             &advice(&folder, &options),
             &[
                 required,
                 leave,
-                "restart wdmd and sanlock",
-                "`watchdog_fire_timeout=70`",
-                "Otherwise stop",
+                "systemctl start wdmd sanlock",
+                "put all old values back",
+                "grep -w watchdog_fire_timeout=70",
                 "/etc/multipath/conf.d",
                 join,
             ],
@@ -266,8 +265,8 @@ fn the_watchdog_is_set_and_verified_while_all_hosts_are_out() {
 fn the_check_of_a_plan_fails_if_the_watchdog_was_not_raised() {
     let folder = folder("stated-check");
     let text = advice(&folder, "--length 180s --product ovirt --storage nfs --release 5.1.1 --watchdog 70");
-    check(&text, &["`sanlock client status -D > status` and `leaselab doctor --etc /etc status`"], &[]);
-    assert_order(&text, &["Edit each domain", "Otherwise stop", "its old Timeout and Retransmissions"]);
+    check(&text, &["leaselab doctor --etc /etc sanlock.out"], &[]);
+    assert_order(&text, &["Edit each domain", "put all old values back", "its old Timeout and Retransmissions"]);
     for (seconds, exit) in [(60, 1), (70, 0)] {
         let status =
             format!("daemon n1\n    use_watchdog=1\n    watchdog_fire_timeout={seconds}\n    version_str=5.1.1\n");
@@ -292,7 +291,11 @@ fn another_watchdog_needs_a_sanlock_after_3_8_5() {
 #[test]
 fn a_queue_that_ends_within_the_outage_must_change() {
     let text = advice(&folder("stated-fail"), "--length 40s --product lvm --storage iscsi --no-path-retry fail");
-    check(&text, &["`no_path_retry 16` under overrides (required)"], &["Nothing needs to change"]);
+    check(
+        &text,
+        &["`no_path_retry 16` under overrides in /etc/multipath/conf.d/zz-no_path_retry.conf (required)"],
+        &["Nothing needs to change"],
+    );
 }
 
 #[test]
@@ -302,13 +305,13 @@ fn hosts_leave_only_when_the_hosted_engine_is_down() {
         &text,
         &[
             "keep the other options",
+            "Give a new host these settings",
             "On the host that runs the hosted engine",
             "--vm-shutdown",
             "--vm-status",
             "begins with `r`",
-            "rem_lockspace -s 'LOCKSPACE'",
-            "edit /etc/vdsm/vdsm.conf.d/",
-            "Give a new host the file",
+            "rem_lockspace -s",
+            "/etc/vdsm/vdsm.conf.d/",
         ],
     );
 }
@@ -325,8 +328,8 @@ fn a_soft_mount_is_advised_only_with_its_risk() {
     let risk = ["can corrupt data", "`cache='none'` and `error_policy='stop'`"];
     let text = advice(&folder, "--length 100s --product libvirt --storage nfs");
     check(&text, &risk, &["Do not mount"]);
-    assert_order(&text, &["fails in the end (recommended)", "begins with `r`", "'LOCKSPACE'", "NFS 4 fails no I/O"]);
-    assert_order(&text, &[risk[1], "shut down the VMs", "Only if the conditions for `soft` hold, unmount"]);
+    assert_order(&text, &["`soft` (recommended)", "begins with `r`", "rem_lockspace", "NFS 4 fails no I/O"]);
+    assert_order(&text, &[risk[1], "Shut down all VMs", "Only if the conditions for `soft` hold, unmount"]);
     std::fs::write(folder.join("sanlock.conf"), "use_watchdog = 1\n").expect("it can be written");
     std::fs::write(folder.join("fstab"), "filer:/a /a nfs hard 0 0\n").expect("it can be written");
     for command in ["tune --length 100s", "explain nfs-soft-or-hard", "doctor --etc ."] {
@@ -335,11 +338,24 @@ fn a_soft_mount_is_advised_only_with_its_risk() {
 }
 
 #[test]
+fn nfs_gets_its_grace_period_and_too_short_an_io_timeout_its_reason() {
+    let folder = folder("stated-edges");
+    check(&advice(&folder, "--length 30s --product ovirt --storage nfs"), &["grace period, such as 45 or 90 s"], &[]);
+    let options = "--length 5s --product libvirt --storage fc --io-timeout 2 --watchdog 10 --release 5.1.1";
+    check(&advice(&folder, options), &["Set io_timeout to 3", "too short for leaselab's fault model"], &[]);
+}
+
+#[test]
 fn a_shorter_watchdog_requires_a_shorter_queue() {
     let folder = folder("stated-shorter-watchdog");
     let options = "--length 30s --product ovirt --storage iscsi --watchdog 30 --release 5.1.1 --scenario o.toml";
     let old = "io_timeout=10,no_path_retry=16,watchdog=60";
-    let has = ["`no_path_retry 14` under overrides (required)", "`no_path_retry 16` today", "instead of 141 s", old];
+    let has = [
+        "`no_path_retry 14` under overrides in /etc/multipath/conf.d/zz-no_path_retry.conf (required)",
+        "`no_path_retry 16` today",
+        "instead of 141 s",
+        old,
+    ];
     check(&advice(&folder, options), &has, &[]);
     assert!(!is_red(&folder.join("o.toml"), old, 2));
 }

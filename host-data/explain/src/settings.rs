@@ -1,8 +1,11 @@
 //! The settings of hosts that decide how long an outage of the storage may last. Each names its
 //! source. Advice and manual take from here where a setting belongs, and how to see the value that is in effect.
 
+mod edit;
 mod table;
 
+pub use edit::Edit;
+use edit::{Home, Output};
 use std::fmt::Display;
 pub use table::*;
 
@@ -22,6 +25,9 @@ pub struct Setting {
     pub place: &'static str,
     /// What an operator types before the value.
     before_value: &'static str,
+    home: Home,
+    /// The output that has the value in effect. `None`: no check reads one.
+    output: Option<Output>,
     /// What it decides, and its default.
     pub means: &'static str,
     /// Where it is set.

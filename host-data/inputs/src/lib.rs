@@ -13,6 +13,7 @@ pub mod cause;
 pub mod claims;
 mod collect;
 pub mod excerpt;
+pub mod exports;
 mod forms;
 pub mod head;
 pub mod lvm;

@@ -107,6 +107,20 @@ impl Definitions {
     }
 }
 
+/// Empties each comment that stands before the definition of a machine, as libvirt writes one. The lines keep their
+/// numbers.
+pub(crate) fn without_comments(text: &str) -> String {
+    let mut parts = text.split("<!--");
+    let mut kept = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        match part.split_once("-->").filter(|(_, rest)| rest.trim_start().starts_with("<dom")) {
+            Some((comment, rest)) => kept.extend(comment.matches('\n').chain([rest])),
+            None => kept.extend(["<!--", part]),
+        }
+    }
+    kept
+}
+
 /// Replaces the entities of XML, such as `&lt;` and `&#x41;`, by their characters. An `&` that begins no known entity
 /// stays as it is.
 fn unescaped(text: &str) -> String {

@@ -49,6 +49,8 @@ pub struct Joined {
     pub name: String,
     /// The host's id in this lockspace.
     pub host_id: u64,
+    /// The file or device, without the backslashes before its colons.
+    pub path: String,
     /// The keys that `-D` adds.
     pub keys: Keys,
     /// Whether the host is still joining.
@@ -434,7 +436,8 @@ fn parse_lockspace(area: &str) -> Option<(Joined, Vec<Unfamiliar>)> {
     let end = parts.get(offset.unwrap_or(parts.len().max(4) - 1)..).filter(|end| !end.is_empty())?;
     let words = end.iter().flat_map(|part| part.split_whitespace()).skip(1).collect::<Vec<_>>();
     let (joining, leaving) = (words.contains(&"ADD"), words.contains(&"REM"));
-    let joined = Joined { name: valid_name(&parts[0])?, host_id, keys: Keys::new(), joining, leaving };
+    let path = parts[2..parts.len() - end.len()].join(":").replace("\\:", ":");
+    let joined = Joined { name: valid_name(&parts[0])?, host_id, path, keys: Keys::new(), joining, leaving };
     Some((joined, other_states(&words, &["ADD", "REM"]).collect()))
 }
 

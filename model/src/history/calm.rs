@@ -29,12 +29,13 @@ pub(super) const EVENTS: Kinds = Kinds::of(&[
     Kind::Down,
     Kind::DaemonDown,
     Kind::WdmdDown,
+    Kind::Stalled,
     Kind::Resumed,
     Kind::PathChanged,
     Kind::ClockChanged,
 ]);
 
-/// A stall up to this length excuses nothing. In microseconds.
+/// A stall up to this length excuses nothing, unless it follows another within that time. In microseconds.
 const EVERYDAY_STALL: u64 = 1_000_000;
 
 /// The excuses of all hosts. Each list is indexed by host.
@@ -44,6 +45,8 @@ pub(super) struct Calm {
     excused: Vec<Instant>,
     /// Until when each host may kill its clients because an administrator removes a lockspace.
     removing: Vec<Instant>,
+    /// Until when a stall of each host continues its last one.
+    catching_up: Vec<Instant>,
     /// How long a reason excuses each host, in microseconds.
     windows: Vec<u64>,
 }
@@ -52,7 +55,12 @@ impl Calm {
     pub(super) fn new(setup: &Setup) -> Calm {
         let hosts = setup.hosts.len();
         let windows = setup.hosts.iter().map(excuse_window).collect();
-        Calm { excused: vec![Instant::START; hosts], removing: vec![Instant::START; hosts], windows }
+        Calm {
+            excused: vec![Instant::START; hosts],
+            removing: vec![Instant::START; hosts],
+            catching_up: vec![Instant::START; hosts],
+            windows,
+        }
     }
 
     /// If the event is that a host goes down, excuses the host if it has a fault at that moment. Call this before the
@@ -80,8 +88,10 @@ impl Calm {
                 }
             }
             // A stalled client does not hinder the daemon.
-            Event::Resumed { part: Part::Process(_), .. } => {}
+            Event::Stalled { part: Part::Process(_), .. } | Event::Resumed { part: Part::Process(_), .. } => {}
             Event::Resumed { host, stood, .. } if *stood > EVERYDAY_STALL => self.excuse(at, *host),
+            Event::Resumed { host, .. } => self.catching_up[usize::from(host.0)] = at.after_micros(EVERYDAY_STALL),
+            Event::Stalled { host, .. } if at < self.catching_up[usize::from(host.0)] => self.excuse(at, *host),
             Event::PathChanged { host, .. }
             | Event::ClockChanged { host, .. }
             | Event::DaemonDown { host }

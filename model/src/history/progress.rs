@@ -114,7 +114,8 @@ fn check_thread_stopped(at: Instant, host: Host, id: LsId, ledger: &Ledger, fact
         Phase::Joining => 6 * instance.io_timeout + GIVING_UP,
         _ => {
             let write = parameters.failure_age * instance.io_timeout + parameters.watchdog_fire_timeout;
-            write + 3 * instance.io_timeout + DRAINING
+            let extended_read = parameters.renewal_read_extend.unwrap_or(0).saturating_sub(instance.io_timeout);
+            write + extended_read + 3 * instance.io_timeout + DRAINING
         }
     };
     let took = facts.now(host, at).since(since);

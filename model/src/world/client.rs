@@ -90,7 +90,10 @@ impl World {
             }
             Action::Exit { host, process } => {
                 let state = self.unpaused_host(host)?;
-                if self.guests.has_io_in_flight(host, process) {
+                let is_killed = state.process(process).is_some_and(|alive| alive.signalled == Some(Signal::Kill));
+                if self.guests.has_io_in_flight(host, process)
+                    && !(is_killed && self.guests.killable.contains(&process))
+                {
                     return Err(Illegal::IoOfProcess);
                 }
                 // A stopped process ends only by SIGKILL. If the process is gone already, the action ends its child.

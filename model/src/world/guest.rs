@@ -34,6 +34,8 @@ pub(super) struct Guests {
     starts: Vec<u32>,
     /// The writes in flight, by number.
     writes: BTreeMap<u64, GuestWrite>,
+    /// The machines that SIGKILL ends although their writes are in flight.
+    pub(super) killable: Vec<Process>,
     /// The number that the next write gets.
     next: u64,
 }
@@ -142,7 +144,9 @@ impl World {
                     None => {}
                 }
                 // A write to a volume needs its path even as a ghost, for the host's queue is lost with the host.
-                if in_flight.ghost.is_none() || matches!(in_flight.writer, Writer::Lock(_)) {
+                // So does one that can outlive its machine.
+                let is_queued = !matches!(in_flight.writer, Writer::Guest(vm) if !self.guests.killable.contains(&vm));
+                if in_flight.ghost.is_none() || is_queued {
                     self.check_guest_path(in_flight)?;
                 }
                 Ok(FREE)
@@ -277,6 +281,14 @@ impl World {
                 sink.notice(Notice::GuestGhost { host, write: *number });
             }
         }
+    }
+
+    /// Lets SIGKILL end the machines on some disks although their writes are in flight. These stay so.
+    #[doc(hidden)]
+    pub fn with_killable_writes(mut self, is_such: impl Fn(usize) -> bool) -> World {
+        let machines = (0..).zip(&self.setup.vms).filter(|(_, vm)| is_such(vm.place.disk.0.into()));
+        self.guests.killable = machines.map(|(index, _)| Process(index)).collect();
+        self
     }
 
     fn check_is_machine(&self, host: Host, process: Process) -> Result<(), Illegal> {

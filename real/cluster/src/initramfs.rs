@@ -16,11 +16,15 @@ const TEXT: u32 = 0o100_644;
 /// The folders that are links into `/usr`.
 const MERGED: [&str; 4] = ["bin", "sbin", "lib", "lib64"];
 /// Parts of the packages that would only cost memory, or time at each boot.
-const NEEDLESS: [&str; 13] = [
+const NEEDLESS: [&str; 16] = [
     "usr/share/",
     // The guests need only `tc` of iproute2. Their `ip` is that of busybox.
     "usr/bin/ip",
     "usr/sbin/ip",
+    // Of QEMU's tools they need only `qemu-io`.
+    "usr/bin/qemu-img",
+    "usr/bin/qemu-nbd",
+    "usr/bin/qemu-storage-daemon",
     "usr/bin/python",
     "usr/lib/python",
     "usr/lib/x86_64-linux-gnu/gconv",

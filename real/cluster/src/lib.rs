@@ -38,7 +38,7 @@ pub use observation::{Observation, moment};
 pub use packages::Suite;
 pub use record::{ProcedureRun, Record};
 pub use repeatable::check;
-pub use session::{Session, SessionStep};
+pub use session::{Session, SessionReport, SessionStep};
 pub use trial::Trial;
 
 /// What the caller learns about long work, and how it stops that work.

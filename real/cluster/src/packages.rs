@@ -10,7 +10,7 @@ use std::time::Duration;
 
 /// What the guests need, apart from the dependencies of these packages.
 pub(crate) const PACKAGES: &str = "base-files bash busybox-static coreutils findutils grep mount systemd udev open-iscsi \
-    multipath-tools sg3-utils lvm2 lvm2-lockd sanlock nfs-kernel-server iproute2";
+    multipath-tools sg3-utils lvm2 lvm2-lockd sanlock nfs-kernel-server iproute2 qemu-utils";
 const KEYRING: &str = "/usr/share/keyrings/debian-archive-keyring.gpg";
 
 /// The release of Debian whose packages the guests run.

@@ -118,6 +118,8 @@ fn unrepeatable_setting(scenario: &Scenario) -> Option<String> {
         (resources.len() > SUBJECTS_MAX + 2 * lvm.groups.len(), "more than 16 volumes or resources"),
         (crate::commands::disks_of(scenario).len() > DISKS_MAX, "a need for more than 16 disks"),
         (mounts == 0 && storages.iter().any(|it| it.kind == StorageKind::Nfs), "NFS without `timeo` and `retrans`"),
+        ((0..storages.len()).any(|it| scenario.server(it).is_some()), "`served_by`"),
+        ((0..storages.len()).any(|it| scenario.mount(it).is_some_and(|it| !it.is_plain())), "`server` or `io`"),
         (mounts > 0 && mounts < storages.len(), "a storage with mount options beside one without"),
         (
             mounts > 0 && (!is_plain || lockspaces.iter().any(|it| it.format.is_caw())),

@@ -32,6 +32,21 @@ pub struct Session {
     pub releases: Releases,
     /// The commands in their order.
     pub steps: Vec<SessionStep>,
+    /// What has happened beside the commands, in its order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reports: Vec<SessionReport>,
+}
+
+/// A line of two words that a script has written to descriptor 3, or `reset` and a host.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SessionReport {
+    /// In seconds since the first command.
+    pub at: u64,
+    /// The first word.
+    pub what: String,
+    /// The second word.
+    pub name: String,
 }
 
 /// One command of a session.
@@ -69,13 +84,15 @@ impl Session {
     pub fn run(mut steps: Vec<SessionStep>, image: &Image, folder: &Path, watch: Watch<'_>) -> Result<Session, String> {
         let mut rack = set_up(image, folder, watch)?;
         rack.begin_scenario();
+        let mut reports = Vec::new();
         for step in &mut steps {
             let guest = GUESTS.iter().position(|host| *host == step.host).expect("it was read as a prompt");
-            step.output = run_command(&mut rack, guest, &step.command)?;
+            step.output = run_command(&mut rack, guest, &step.command, &mut reports)?;
             step.ended = rack.now() / SECOND;
         }
-        rack.collect(&[1, 2])?;
-        Ok(Session { suite: image.suite, releases: image.releases.clone(), steps })
+        let running: Vec<_> = [1, 2].into_iter().filter(|guest| rack.is_needed[*guest]).collect();
+        rack.collect(&running)?;
+        Ok(Session { suite: image.suite, releases: image.releases.clone(), steps, reports })
     }
 }
 
@@ -95,15 +112,31 @@ fn set_up<'a>(image: &Image, folder: &Path, watch: Watch<'a>) -> Result<Rack<'a>
     Ok(rack)
 }
 
-/// Returns the output of a command, whatever its exit status.
-fn run_command(rack: &mut Rack<'_>, guest: usize, command: &str) -> Result<Vec<String>, String> {
+/// Returns the output of a command, whatever its exit status. A host that is reset stays off.
+fn run_command(
+    rack: &mut Rack<'_>,
+    guest: usize,
+    command: &str,
+    reports: &mut Vec<SessionReport>,
+) -> Result<Vec<String>, String> {
     let awaited = rack.send(guest, command);
     while rack.now() < LIMIT {
-        match rack.next()? {
-            Some((_, Message::Ended { ticket, output, .. })) if ticket == awaited => return Ok(output),
-            Some((_, Message::Reset)) => return Err(format!("the watchdog reset a host during `{command}`")),
-            _ => {}
+        if !rack.is_needed[guest] {
+            return Err(format!("the watchdog reset the host of `{command}`"));
         }
+        let (what, name) = match rack.next()? {
+            Some((_, Message::Ended { ticket, output, .. })) if ticket == awaited => return Ok(output),
+            Some((_, Message::Report { what, .. })) if what == "ended" => {
+                return Err(format!("`{command}` has reached its host damaged"));
+            }
+            Some((_, Message::Report { what, name })) => (what, name),
+            Some((host, Message::Reset)) => {
+                rack.power_off(host);
+                ("reset".to_owned(), GUESTS[host].to_owned())
+            }
+            _ => continue,
+        };
+        reports.push(SessionReport { at: rack.now() / SECOND, what, name });
     }
     Err(format!("`{command}` has not ended"))
 }

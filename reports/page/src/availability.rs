@@ -20,6 +20,7 @@ pub fn plot(things: &str, note: &str, curves: &[(&str, Availability)]) -> Html {
         "<figure><figcaption><h2>The share of the {} that can work</h2><p class=key>Seconds after the first went down. \
          Each lane reaches from 0 to 100 %. {}</p></figcaption>{}<p class='key below'>\
          <span><i class='sw first'></i>can work</span> \
+         <span><i class='sw second'></i>can work, but this setting kills some</span> \
          <span><i class='sw gone'></i>down, or waiting for the storage</span></p></figure>\n",
         things,
         note,
@@ -44,12 +45,13 @@ fn lane(settings: &str, curve: &Availability, window: Window) -> Html {
     html!(
         "<div class=lane><h3>{} <small>{}</small></h3><svg class=gone role=img aria-label='{}' viewBox='0 0 {} 100' \
          preserveAspectRatio=none style='display:block;width:100%;height:64px;border:0'>\
-         <path d='M0 100{}H{}V100Z' style='fill:var(--one)'/></svg></div>\n",
+         <path d='M0 100{}H{}V100Z' style='fill:var(--{})'/></svg></div>\n",
         settings.replace(',', ", "),
         result,
         result,
         STEPS,
         outline,
-        STEPS
+        STEPS,
+        if curve.kills > 0 { "two" } else { "one" }
     )
 }

@@ -25,6 +25,7 @@ pub mod remedies;
 mod run;
 mod settings;
 mod survey;
+pub mod sweep;
 mod timeline;
 pub mod what_if;
 mod words;

@@ -19,13 +19,7 @@ pub fn page(comparison: &Comparison, title: &str, again: &str) -> String {
     let warning = if comparison.has_volumes {
         NEW_TIMEOUT.instructions(&Names::default()).html()
     } else {
-        html!(
-            "<p class=caution>While hosts have different timeouts, two can own one lease. So stop the lockspace (the \
-             shared area of leases) on all hosts first: \
-             in oVirt, put the storage domain into maintenance; with LVM, follow \
-             <code>leaselab explain {}</code>.</p>",
-            NEW_TIMEOUT.name
-        )
+        html!("<p class=caution>{} <code>leaselab tune</code> has the steps.</p>", explain::settings::ALL_TOGETHER)
     };
     let kinds = comparison.kinds_of_lease.iter().map(|text| html!("<p>{}</p>", with_code(text))).collect::<Vec<_>>();
     // What never began is never down, so its curve would show no harm.

@@ -21,6 +21,7 @@ pub fn advice(case: &Case<'_>, account: &Account) -> Vec<Advice> {
         Verdict::Asserted { .. } => false,
     };
     let mut all = Vec::from_iter(account.broken_assumption.map(|broken| broken.advice()));
+    all.extend(account.has_stranded_vms.then(|| super::stranded::advice(case)));
     // An incident gets its advice from its logs.
     if is_about_availability
         && !account.is_incident
@@ -30,6 +31,13 @@ pub fn advice(case: &Case<'_>, account: &Account) -> Vec<Advice> {
     }
     all.extend(advice_for_lvm(case, account));
     all
+}
+
+/// Returns the sentence about resets for a scenario with VMs on NFS 4. `None`: it has none there.
+#[doc(hidden)]
+pub fn price_of_nfs_4(scenario: &Scenario) -> Option<String> {
+    let mut mounts = scenario.vms.iter().filter_map(|vm| scenario.mount(vm.storage.into()));
+    mounts.any(|mount| mount.is_version_4).then(|| explain::settings::NFS_4_RESETS.to_owned())
 }
 
 /// Returns the part of [`advice`] that is about shared LVM.

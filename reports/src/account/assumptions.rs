@@ -3,7 +3,7 @@
 use super::{Advice, Subject};
 use lease_core::api::{DiskId, Request, Setting};
 use model::history::{Property, Violation};
-use model::setup::{Host, ResourceIx, Setup};
+use model::setup::{Host, Process, ResourceIx, Setup};
 use model::{Action, Event, Instant};
 use sim_disk::IoId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,6 +12,8 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 #[non_exhaustive]
 pub enum BrokenAssumption {
+    /// A write of a VM has landed after the end of its process. That has no number, because it is no I/O of sanlock.
+    WriteOutlivedVm = 0,
     /// A write has landed after its host had booted and used the disk again.
     WriteOutlivedBoot = 7,
     /// A write has landed after its answer.
@@ -26,6 +28,9 @@ impl BrokenAssumption {
     /// Says in two sentences that the run is beyond the fault model, and why.
     pub fn text(self) -> String {
         let what = match self {
+            Self::WriteOutlivedVm => {
+                return "No lease prevents this: the mount kept a write of a killed VM, and sent it later.".to_owned();
+            }
             Self::WriteOutlivedBoot => "a write from before a reset reached the disk when its host used the disk again",
             Self::StrayWrite => "a write reached the disk after sanlock had had its answer",
             Self::LateFormat => "an old write formatted a lease of an index when another host had taken that lease",
@@ -36,6 +41,7 @@ impl BrokenAssumption {
 
     pub(super) fn advice(self) -> Advice {
         match self {
+            Self::WriteOutlivedVm => Advice::new("End the old writes", explain::settings::NFS_3_LATE_WRITES, None),
             Self::WriteOutlivedBoot => Advice::new(
                 "Let a host wait after a reset",
                 "It must not join a lockspace until 8 io_timeouts and the watchdog's timeout have passed (140 s by default), \
@@ -81,6 +87,9 @@ pub(super) struct Assumptions {
     taken: BTreeMap<ResourceIx, Instant>,
     declared: BTreeSet<Host>,
     undeclared_children: BTreeSet<Host>,
+    /// The writes of guests that are in flight, each with its process and whether that has ended.
+    of_guests: BTreeMap<u64, ((Host, Process), bool)>,
+    outlived_vms: BTreeSet<Process>,
     of_leases: BTreeMap<ResourceIx, BrokenAssumption>,
 }
 
@@ -104,6 +113,15 @@ impl Assumptions {
                 } else if self.boots.get(&host).is_some_and(|(booted, has_read)| *has_read && write.issued < *booted) {
                     self.of_leases.insert(lease, BrokenAssumption::WriteOutlivedBoot);
                 }
+            }
+            Event::GuestWrites { host, process, write } => _ = self.of_guests.insert(write, ((host, process), false)),
+            Event::Ended { host, process } => {
+                self.of_guests.values_mut().for_each(|(writer, has_ended)| *has_ended |= *writer == (host, process));
+            }
+            Event::GuestTold { write, .. } | Event::GuestLost { write, .. } => _ = self.of_guests.remove(&write),
+            Event::GuestLanded { process, write, ghost, .. } => {
+                let has_ended = self.of_guests.remove(&write).is_some_and(|(_, has_ended)| has_ended);
+                self.outlived_vms.extend((has_ended && !ghost).then_some(process));
             }
             Event::UseBegins { resource, .. } => _ = self.taken.insert(resource, at),
             Event::Overwritten { resource, .. }
@@ -136,6 +154,12 @@ impl Assumptions {
     pub(super) fn behind(&self, violation: &Violation, setup: &Setup) -> Option<BrokenAssumption> {
         let lease = match violation.subject {
             Some(Subject::Lease(lease)) => Some(lease),
+            Some(Subject::Machine(vm))
+                if matches!(violation.property, Property::OneCopy | Property::Image)
+                    && self.outlived_vms.contains(&vm) =>
+            {
+                return Some(BrokenAssumption::WriteOutlivedVm);
+            }
             Some(Subject::Machine(vm)) if violation.property != Property::Up => setup.vms[usize::from(vm.0)].lease,
             _ => None,
         };

@@ -68,6 +68,7 @@ impl Account {
                 &RunRecord {
                     odd_ios: Vec::new(),
                     requests: Vec::new(),
+                    total_outages: Default::default(),
                     ballots: Default::default(),
                     clock: self.clock,
                     facts,

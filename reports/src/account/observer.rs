@@ -2,10 +2,12 @@
 
 use super::assumptions::Assumptions;
 use super::ballots::{BallotLog, Moment};
-use super::facts::{Fact, Kind, Narrator};
+use super::facts::{Fact, Kind};
+use super::narrator::Narrator;
 use super::odd_ios::{OddIo, OddIos};
 use super::requests::{HandledRequest, Requests};
 use super::spans::{Span, Spans, State};
+use super::stranded::TotalOutages;
 use super::{Clock, Names, SECOND, Subject};
 use lease_core::api::EngineEvent;
 use model::excuse::Excused;
@@ -29,6 +31,7 @@ pub struct Observer<'a> {
     facts: Vec<Fact>,
     spans: Spans,
     ballots: BallotLog,
+    total_outages: TotalOutages,
     odd_ios: OddIos,
     requests: Requests,
     pub(super) assumptions: Assumptions,
@@ -58,6 +61,7 @@ pub(super) struct RunRecord {
     pub(super) requests: Vec<HandledRequest>,
     /// It ends with the violation.
     pub(super) ballots: BallotLog,
+    pub(super) total_outages: TotalOutages,
     /// Empty for an incident, whose account has the times of the logs.
     pub(super) harm: RunHarm,
     /// Until when the run is known.
@@ -75,6 +79,7 @@ impl<'a> Observer<'a> {
             facts: Vec::new(),
             spans: Spans::default(),
             ballots: BallotLog::default(),
+            total_outages: TotalOutages::default(),
             odd_ios: OddIos::default(),
             requests: Requests::default(),
             assumptions: Assumptions::default(),
@@ -131,6 +136,7 @@ impl<'a> Observer<'a> {
             odd_ios: self.odd_ios.finish(end.max(self.now)),
             requests: self.requests.handled,
             ballots: self.ballots,
+            total_outages: self.total_outages,
             end: end.max(self.now),
             healed_at: self.healed_at,
         }
@@ -190,6 +196,7 @@ impl Sink for Observer<'_> {
             self.add_fact(if self.healed_at == Some(at) { fact.added_by_leaselab() } else { fact });
         }
         if at <= self.keeps_all_from {
+            self.total_outages.follow(self.names.0.hosts.len(), at, event);
             self.ballots.follow(self.names.0, Moment { at, place: self.narrator.place }, event);
         }
         self.odd_ios.follow(self.names.0, Moment { at, place: self.narrator.place }, event);

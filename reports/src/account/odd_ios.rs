@@ -1,7 +1,8 @@
 //! Follows each I/O of the daemons, and keeps the *odd* ones: those that were torn, late, or failed.
 
 use super::ballots::Moment;
-use super::facts::{Fact, Kind, Role, SLOW};
+use super::facts::{Fact, Kind, Role};
+use super::narrator::SLOW;
 use super::{Names, Subject};
 use lease_core::api::DiskId;
 use model::setup::{Host, ResourceIx, Setup};

@@ -192,7 +192,7 @@ fn causing_fault(record: &RunRecord, loss: Option<(Instant, Option<Host>)>) -> O
     let Some((at, host)) = loss else { return faults.next() };
     // Within five minutes a fault has had all its effects. A reset is usually such an effect, and not the cause.
     let recent = faults.filter(|fact| fact.host == host && fact.at <= at && at.0 < fact.at.0 + 300 * SECOND);
-    recent.max_by_key(|fact| (fact.kind != Kind::Reset, fact.at))
+    recent.max_by_key(|fact| (fact.kind != Kind::Reset, fact.at, fact.kind == Kind::PowerLost))
 }
 
 /// Returns the steps of an outage: its cause, and the four most important facts after it, in order of time. If other

@@ -41,6 +41,8 @@ pub struct Harm {
     pub breaks_limits: bool,
     /// How often each fault took effect, if it did.
     pub fired: Vec<(&'static str, u64)>,
+    /// The lines of the cuts in the script that have not happened.
+    pub missed_cuts: Vec<usize>,
     /// What the run has tested.
     pub tested: Tested,
     /// Each single reset, kill and downtime, and the hosts that never joined.
@@ -63,6 +65,9 @@ pub fn harm(case: Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Harm> {
     let restarts = downtimes(&spans).into_values().flatten().filter(|(_, to)| *to != Instant::NEVER);
     let is_used_volume = |protected| matches!(protected, Protected::Volume(_)) && !unused.contains(&protected);
     let wait = |(micros, is_over)| if is_over { Wait::Over(micros) } else { Wait::Longer(micros) };
+    let events = case.scenario.script.iter().zip(&outcome.happened);
+    let missed =
+        events.filter(|(event, has_happened)| !**has_happened && scenarios::moments::is_outage(case.scenario, event));
     (!outcome.stopped).then(|| Harm {
         has_lost_leases: details.has_lost_leases,
         killed: details.kills.iter().filter(|kill| !matches!(kill.it, Protected::Volume(_))).count() as u64,
@@ -76,6 +81,7 @@ pub fn harm(case: Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Harm> {
         restarts: restarts.map(|(from, to)| Wait::Over(to.micros_since(from))).collect(),
         has_asserted: matches!(outcome.verdict, Verdict::Asserted { .. }),
         breaks_limits,
+        missed_cuts: missed.map(|(event, _)| event.line).collect(),
         fired: outcome.fired.iter().filter(|(_, times)| *times > 0).map(|(fault, times)| (fault.id(), times)).collect(),
         tested,
         details,

@@ -26,9 +26,16 @@ fn can_reach_other_hosts(fact: &Fact) -> bool {
         || fact.kind == Fault && fact.plural.is_none()
 }
 
-fn share_a_host_id(names: Names<'_>, one: Host, other: Host) -> bool {
+/// Whether a fact is about the end of a host whose host id `owner` has taken between then and `until`.
+fn has_left_host_id_to(owner: Host, until: Instant, fact: &Fact, record: &RunRecord, names: Names<'_>) -> bool {
+    let Some(host) = fact.host else { return false };
     let ids = |host: Host| names.0.hosts[usize::from(host.0)].memberships.iter().map(|it| (it.lockspace, it.host_id));
-    ids(one).any(|id| ids(other).any(|it| it == id))
+    let later =
+        |host: Host| record.facts.iter().filter(move |it| it.host == Some(host) && (fact.at..=until).contains(&it.at));
+    let is_end = |fact: &Fact| matches!(fact.kind, Kind::PowerLost | Kind::Reset | Kind::LeasesLost);
+    ids(host).any(|id| ids(owner).any(|it| it == id))
+        && later(host).find(|it| is_end(it) || it.kind == Kind::Repaired).is_some_and(is_end)
+        && later(owner).any(|it| matches!(it.kind, Kind::Joined | Kind::Rejoined))
 }
 
 /// Returns the step with which the renewals of a harmed host began to be slow or to fail. `None`: they did not, or an
@@ -116,9 +123,7 @@ pub(super) fn facts(record: &RunRecord, violation: &Violation, names: Names<'_>)
         // by leaving its host id to one of them.
         Symptom::TwoOwnersOnTwoHosts if names.0.vms.is_empty() => {
             is_of_other_host(fact)
-                && !fact
-                    .host
-                    .is_some_and(|host| violation.hosts.iter().any(|owner| share_a_host_id(names, host, *owner)))
+                && !violation.hosts.iter().any(|owner| has_left_host_id_to(*owner, violation.at, fact, record, names))
                 && matches!(fact.kind, Kind::PowerLost | Kind::StorageLost | Kind::Reset | Kind::LeasesLost)
                 && !record.facts.iter().any(|late| {
                     late.kind == Kind::LateIo && late.host == fact.host && (fact.at..=violation.at).contains(&late.at)

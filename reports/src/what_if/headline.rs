@@ -151,12 +151,15 @@ impl Comparison {
         for column in self.columns.iter().filter(|column| !column.is_present() && self.has_more_split_brain(column)) {
             text += &format!(" These runs speak against {}: it had more split brain.", column.settings);
         }
+        text.extend(self.before_a_change().map(|warning| format!(" {warning}")));
+        text
+    }
+
+    /// `None`: no column and no advice has another io_timeout than the scenario.
+    pub(super) fn before_a_change(&self) -> Option<String> {
         let advised = self.advice.iter().map(|advice| advice.io_timeout);
         let mut io_timeouts = self.columns.iter().map(|column| column.io_timeout).chain(advised);
-        if io_timeouts.any(|seconds| seconds != self.io_timeout) {
-            text += " Never change the io_timeout host by host, or two hosts can own one lease. `leaselab tune` says \
-                     where to set it, and how.";
-        }
-        text
+        let warning = format!("{} `leaselab tune` says where to set it, and how.", explain::settings::ALL_TOGETHER);
+        io_timeouts.any(|seconds| seconds != self.io_timeout).then_some(warning)
     }
 }

@@ -7,7 +7,7 @@ use crate::random::Range;
 use crate::site::SiteTable;
 use model::checker::contender::ContenderPlan;
 use model::checker::plan::BallotOptions;
-use model::setup::{DISKS_MAX, HostSet, LOCKSPACES_MAX};
+use model::setup::{DISKS_MAX, Host, HostSet, LOCKSPACES_MAX};
 use sim_disk::Ending;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -31,6 +31,8 @@ pub struct Extras {
     /// How long a host needs to use each storage again when it is back. `None`: no time.
     pub reconnects: ByIndex<Range, DISKS_MAX>,
     pub mounts: ByIndex<Mount, DISKS_MAX>,
+    /// The host that serves each storage.
+    pub servers: ByIndex<Host, DISKS_MAX>,
     /// The io_timeout of each lockspace that has its own, in seconds.
     pub io_timeouts: ByIndex<u8, LOCKSPACES_MAX>,
     /// The keys of each event with `slow-io`, in the order of the script.

@@ -15,6 +15,8 @@ const SECOND: u64 = 1_000_000;
 
 /// The setting that postpones the outages of a file.
 pub const DELAY_KEY: &str = "outage_delay";
+/// The setting that replaces their length.
+pub const LENGTH_KEY: &str = "outage";
 
 /// Whether an event has a time of its own. One that waits for a ballot or a kill is aimed at that, and must stay there.
 fn has_own_time(event: &ScriptedEvent) -> bool {
@@ -63,6 +65,17 @@ fn repairs_of<'a>(scenario: &'a Scenario, fault: &'a ScriptedEvent) -> impl Iter
             && event.host.zip(fault.host).is_none_or(|(one, other)| one == other)
             && (event.anchor != fault.anchor || event.at.high >= fault.at.low)
     })
+}
+
+/// Returns the time from a cut to the next event that restores the paths of its host. `None`: no event with the same
+/// anchor does.
+pub fn time_to_repair(scenario: &Scenario, cut: &ScriptedEvent) -> Option<Range> {
+    let repairs = scenario.script.iter().filter(|event| {
+        let is_of_host = event.host.is_none() || event.host == cut.host;
+        event.command == Command::Mend && is_of_host && event.anchor == cut.anchor && event.at.low >= cut.at.low
+    });
+    let at = repairs.map(|event| event.at).min_by_key(|at| at.low)?;
+    Some(Range::new(at.low.saturating_sub(cut.at.high), at.high - cut.at.low))
 }
 
 /// Says why a move would change what the file means. `None`: it would not.

@@ -6,12 +6,20 @@ use crate::random::Range;
 use crate::reader::{BadScenario, Reader};
 use std::fmt;
 
-/// The keys of `[[storage]]` that are mount options.
-const KEYS: [&str; 5] = ["timeo", "retrans", "soft", "hard", "vers"];
+/// The keys of `[[storage]]` that describe a mount.
+const KEYS: [&str; 7] = ["timeo", "retrans", "soft", "hard", "vers", "server", "io"];
 /// The unit of `timeo`, in microseconds.
 const TENTH: u64 = 100_000;
 /// With NFS 4, a connection outlasts a silent server by the server's lease time. Linux's server has 90 s.
 const CONNECTION_MICROS: u64 = 90_000_000;
+
+/// What the server does during a cut.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Server {
+    Unreachable,
+    Hangs,
+    Restarts,
+}
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
@@ -22,6 +30,9 @@ pub struct Mount {
     pub is_soft: bool,
     /// Whether it is NFS 4.2, and not NFS 3.
     pub is_version_4: bool,
+    server: Server,
+    /// Whether QEMU has `io='threads'`, and not `io='native'`.
+    has_threads: bool,
 }
 
 impl Mount {
@@ -29,7 +40,7 @@ impl Mount {
     pub const VDSM: Mount = Mount::soft(100, 3);
 
     pub const fn soft(timeo: u32, retrans: u32) -> Mount {
-        Mount { timeo, retrans, is_soft: true, is_version_4: false }
+        Mount { timeo, retrans, is_soft: true, is_version_4: false, server: Server::Unreachable, has_threads: false }
     }
 
     pub const fn hard(timeo: u32, retrans: u32) -> Mount {
@@ -54,13 +65,27 @@ impl Mount {
     pub fn waits(self, silent_micros: u64) -> Option<u64> {
         let timeout = self.fails_after()?.low;
         // NFS 4 ignores each timeout that finds the connection still open.
-        let connected = if self.is_version_4 { CONNECTION_MICROS.saturating_sub(silent_micros) } else { 0 };
+        let connected = match self.server {
+            Server::Hangs if self.is_version_4 => return None,
+            Server::Unreachable if self.is_version_4 => CONNECTION_MICROS.saturating_sub(silent_micros),
+            _ => 0,
+        };
         Some(connected.next_multiple_of(timeout).max(timeout))
     }
 
     /// Returns how long a host needs to use a server in its own subnet again.
     pub fn reconnect(self) -> Range {
         Range::secs(0, 10)
+    }
+
+    /// Whether a VM can be killed while its writes wait. The kernel keeps them, so they can land after its end.
+    pub fn lets_writes_outlive(self) -> bool {
+        self.has_threads && !self.is_version_4
+    }
+
+    /// Whether it has only what `mount -o` takes, so that a cut drops all packets.
+    pub fn is_plain(self) -> bool {
+        self.server == Server::Unreachable && !self.has_threads
     }
 
     /// Reads the mount options of a storage. `None`: it has none.
@@ -76,6 +101,9 @@ impl Mount {
         let is_hard = table.flag_or("hard", false)?;
         let is_soft = table.flag_or("soft", !is_hard)?;
         let version = table.word("vers", &[("3", false), ("4.2", true)])?;
+        let servers = [("unreachable", Server::Unreachable), ("hangs", Server::Hangs), ("restarts", Server::Restarts)];
+        let server = table.word("server", &servers)?.map_or(Server::Unreachable, |found| found.value);
+        let has_threads = table.word("io", &[("native", false), ("threads", true)])?.is_some_and(|found| found.value);
         let Some((key, at)) = stated else { return Ok(None) };
         if !is_nfs {
             return Err(table.error(at, key, "kind = \"nfs\"", "another kind"));
@@ -86,7 +114,14 @@ impl Mount {
         if says_soft && says_hard && is_soft == is_hard {
             return Err(table.error(at, key, "a mount that is either soft or hard", "the same value for both keys"));
         }
-        Ok(Some(Mount { timeo, retrans, is_soft, is_version_4: version.is_some_and(|found| found.value) }))
+        Ok(Some(Mount {
+            timeo,
+            retrans,
+            is_soft,
+            is_version_4: version.is_some_and(|found| found.value),
+            server,
+            has_threads,
+        }))
     }
 }
 

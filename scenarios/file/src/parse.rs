@@ -157,12 +157,16 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
 
     // The cluster: disks, areas, hosts and machines.
     let geometry = reader.table("disk", areas::read_disk)?;
-    let storages = vms::read_storages(reader, &mut extras)?;
+    let mut servers = Vec::new();
+    let storages = vms::read_storages(reader, &mut extras, &mut servers)?;
     let (groups, of_groups) = lvm::read_groups(reader, geometry, &storages)?;
     let lockspaces =
         if groups.is_empty() { areas::read_lockspaces(reader, geometry, &storages, &mut extras)? } else { of_groups };
     let (by_name, named) = (hosts::are_called_by_name(text), &mut extras.named_hosts);
     let (mut hosts, release) = hosts::read_hosts(reader, allowed, geometry.max_hosts(), &lockspaces, by_name, named)?;
+    for (storage, label) in &servers {
+        extras.servers.set(*storage, Some(host_named(reader, "served_by", label, &hosts)?));
+    }
     let release = lvm::check_release(reader, release, &groups, &lockspaces)?;
     let (lvm, mut resources) = match groups.is_empty() {
         true => (LvmPlan::default(), areas::read_resources(reader, geometry, &lockspaces, &hosts, beyond)?),
@@ -351,12 +355,15 @@ struct ExpectTable {
 fn hosts_among(reader: &Reader<'_>, key: &str, listed: &[Located<String>], hosts: &[HostPlan]) -> Read<HostSet> {
     let mut found = HostSet::default();
     for label in listed {
-        match hosts.iter().position(|host| host.label == label.value) {
-            Some(index) => found.insert(Host(index as u8)),
-            None => return Err(reader.unknown_word(key, label, hosts.iter().map(|host| host.label.as_str()))),
-        }
+        found.insert(host_named(reader, key, label, hosts)?);
     }
     Ok(found)
+}
+
+fn host_named(reader: &Reader<'_>, key: &str, label: &Located<String>, hosts: &[HostPlan]) -> Read<Host> {
+    let labels = || hosts.iter().map(|host| host.label.as_str());
+    let index = labels().position(|it| it == label.value).ok_or_else(|| reader.unknown_word(key, label, labels()))?;
+    Ok(Host(index as u8))
 }
 
 /// Reads the table `[expect]`. `has_check` and `has_vms`: whether the file has `[check]`, and virtual machines.

@@ -556,6 +556,13 @@ impl Scenario {
         extras_of(self).reconnects.get(storage)
     }
 
+    /// Returns the host that serves a storage. `None`: no host does.
+    #[doc(hidden)]
+    #[inline]
+    pub fn server(&self, storage: usize) -> Option<model::setup::Host> {
+        extras_of(self).servers.get(storage)
+    }
+
     /// Changes what [`Scenario::reconnect`] returns, but not the text.
     #[doc(hidden)]
     pub fn set_reconnect(&mut self, storage: usize, time: Option<Range>) {

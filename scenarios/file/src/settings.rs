@@ -2,16 +2,18 @@
 //! so they are checked like the values of any file.
 //!
 //! A *setting* is a key of the hosts, the lockspaces, the volume groups or the machines' manager, or multipath's
-//! `no_path_retry`, a mount option of NFS, `reconnect`, `outage_delay`, or a latency or a fault.
+//! `no_path_retry`, a mount option of NFS, `reconnect`, `outage`, `outage_delay`, or a latency or a fault.
 
 pub mod delay;
 mod faults;
+mod length;
 mod lvm;
 mod storage;
 mod times;
 mod watchdog;
 
 use crate::behaviours::Behaviours;
+use crate::moments::LENGTH_KEY;
 use crate::profile::ProfileName;
 use crate::reader::MistakeKind;
 use crate::released::translated;
@@ -41,6 +43,10 @@ impl Settings {
     /// Returns the value of a key, under any of its names. `None`: the settings leave the key as it is.
     pub fn value(&self, key: &str) -> Option<&str> {
         self.0.iter().find(|(name, _)| key_of(name) == key).map(|(_, value)| value.as_str())
+    }
+
+    fn without(&self, key: &str) -> Settings {
+        Settings(self.0.iter().filter(|(name, _)| name != key).cloned().collect())
     }
 }
 
@@ -179,6 +185,11 @@ impl Scenario {
     }
 
     fn changed(&self, settings: &Settings, purpose: Purpose) -> Result<Scenario, String> {
+        if let Some(text) = settings.value(LENGTH_KEY) {
+            let longer = length::apply(self, text)?;
+            let others = settings.without(LENGTH_KEY);
+            return Ok(longer.changed(&others, purpose)?.with_lines_of(&longer));
+        }
         if let (others, Some(micros)) = delay::split(settings)? {
             let changed = if others.0.is_empty() { self } else { &self.changed(&others, purpose)? };
             return delay::apply(changed, micros);
@@ -225,6 +236,7 @@ impl Scenario {
         let rest_of_story = self.story.lines().skip(1).flat_map(|line| [line, "\n"]).collect::<String>();
         let story = match purpose {
             Purpose::Plain | Purpose::Comparison => self.title().to_owned(),
+            Purpose::Verdict if settings.0.is_empty() => self.story.clone(),
             Purpose::Verdict => format!("{}\n{rest_of_story}\nChanged with --set {settings}.", self.title()),
         };
         let parse = |file: &Table| Scenario::parse(&self.name, &self.file, &format!("{}{file}", as_comment(&story)));

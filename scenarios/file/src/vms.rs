@@ -257,7 +257,12 @@ impl VmCommand {
 }
 
 /// Reads all `[[storage]]` tables, whose names must differ. Without any, there is one multipath storage, `SD1`.
-pub(crate) fn read_storages(reader: &mut Reader<'_>, extras: &mut Extras) -> Read<Vec<StoragePlan>> {
+/// `servers` gets each `served_by` with the index of its storage, because the hosts are read later.
+pub(crate) fn read_storages(
+    reader: &mut Reader<'_>,
+    extras: &mut Extras,
+    servers: &mut Vec<(usize, Located<String>)>,
+) -> Read<Vec<StoragePlan>> {
     let kinds = [("multipath", StorageKind::Multipath), ("nfs", StorageKind::Nfs), ("hard", StorageKind::Hard)];
     let gives_up = language::row("storage", None, "fails_after").default_durations();
     let of_cluster = reader.peek_table("cluster", Reader::retries)?;
@@ -281,6 +286,7 @@ pub(crate) fn read_storages(reader: &mut Reader<'_>, extras: &mut Extras) -> Rea
             None => {}
         }
         extras.mounts.set(index, mount);
+        servers.extend(table.text("served_by")?.map(|label| (index, label)));
         let reconnect = table.durations("reconnect")?.map(|found| found.value);
         extras.reconnects.set(index, reconnect.or(mount.map(Mount::reconnect)).filter(|time| time.high > 0));
         match (table.retries()?, kind, fails_after) {

@@ -6,7 +6,7 @@
 //! switched off and marked dead.
 
 use crate::actors::Simulation;
-use crate::{fencing, hosts, injection};
+use crate::{fencing, hosts};
 use lease_core::api::DiskId;
 use lease_core::format::{HostBlock, Leader};
 use lease_core::numbers::HostId;
@@ -56,7 +56,7 @@ pub(crate) fn keep_one_host_down(cx: &mut Simulation<'_>) {
     let result = match absence {
         Absence::Off => cx.act(Action::PowerLoss { host }),
         // `None`: the paths to all disks.
-        Absence::Cut => injection::set_paths(cx, host, None, PathState::Hung),
+        Absence::Cut => crate::paths::set_paths(cx, host, None, PathState::Hung),
         // `None`: the stall does not end.
         Absence::Stopped => hosts::stall(cx, host, Part::Daemon, None),
     };
@@ -68,7 +68,7 @@ pub(crate) fn keep_one_host_down(cx: &mut Simulation<'_>) {
         // The first of several paths may have been cut.
         for disk in 0..cx.case.setup.disks.len() as u8 {
             if cx.world.disk(DiskId(disk)).path(PathId(host.0)) == Ok(PathState::Hung) {
-                let _ = injection::set_paths(cx, host, Some(disk), PathState::Open);
+                let _ = crate::paths::set_paths(cx, host, Some(disk), PathState::Open);
             }
         }
         return;

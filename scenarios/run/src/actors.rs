@@ -216,6 +216,13 @@ fn on_event(cx: &mut Simulation<'_>, index: usize) {
     if !cx.case.setup.lvm.is_empty() {
         lvm::on_event(cx, &event);
     }
+    if let Event::Up { host, .. }
+    | Event::Down { host, .. }
+    | Event::Stalled { host, .. }
+    | Event::Resumed { host, .. } = event
+    {
+        crate::paths::follow_server(cx, host);
+    }
     match event {
         Event::Told { host, process: Some(process), request, result } => match cx.case.setup.role(process) {
             Role::Machine => libvirt::on_answer(cx, host, process, &request, &result),

@@ -103,6 +103,7 @@ impl<'a> Case<'a> {
         World::new(Arc::new(self.setup.clone()), self.limits)
             .with_registered_requests(extras_of(self.scenario).asks_on_registered)
             .with_vm_disks(self.scenario.lvm.vm_disks())
+            .with_killable_writes(|disk| self.scenario.mount(disk).is_some_and(|mount| mount.lets_writes_outlive()))
             .with_external(self.external())
     }
 

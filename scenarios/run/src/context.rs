@@ -148,6 +148,8 @@ pub struct Context<'a, A> {
     pub(crate) scripted: Fired,
     /// The scheduled ends of lasting faults.
     pub(crate) undos: Vec<(Entry, Undo)>,
+    /// The paths that hang only because the host that serves their storage is away.
+    pub(crate) awaited_servers: std::collections::BTreeSet<(Host, lease_core::api::DiskId)>,
     pub(crate) disturbances: Disturbances,
     /// Empty until the scenario has ended.
     pub(crate) on_its_way: Vec<OnItsWay>,
@@ -191,6 +193,7 @@ impl<'a, A: Actors> Context<'a, A> {
             fired: Fired::NONE,
             scripted: Fired::NONE,
             undos: Vec::new(),
+            awaited_servers: Default::default(),
             disturbances: Disturbances::default(),
             on_its_way: Vec::new(),
             absent: None,

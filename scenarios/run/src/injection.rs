@@ -8,6 +8,7 @@ use crate::machines::{copies, vdsm};
 use crate::management::network::{LinkFault, Packet};
 use crate::management::{network, operator};
 use crate::messages::Reply;
+use crate::paths::{cut, mend, selected_disks, set_paths};
 use crate::queue::Entry;
 use crate::steps::{QueuedStep, Undo};
 use crate::{fencing, formatting, hosts, io_outcomes, lvm};
@@ -303,86 +304,6 @@ fn draw_record_offset(cx: &mut Simulation<'_>) -> u64 {
         }
     };
     place.offset + within * u64::from(geometry.sector())
-}
-
-/// Changes the path of a host to one storage (`only`), or to all of them, from open to `state`. The path is open again
-/// after `lasts` microseconds. `None`: the path stays so until a command or the healing restores it. Returns an error
-/// if a path is not open.
-pub(crate) fn cut(
-    cx: &mut Simulation<'_>,
-    host: Host,
-    state: PathState,
-    only: Option<u8>,
-    lasts: Option<u64>,
-) -> Result<(), Illegal> {
-    let path = sim_disk::PathId(host.0);
-    let state_of = |disk| cx.world.disk(disk).path(path);
-    // The exception: if the path to a single storage hangs, it may begin to fail.
-    let hang_turns_into_errors =
-        only.is_some_and(|disk| state_of(DiskId(disk)) == Ok(PathState::Hung)) && state != PathState::Hung;
-    let is_back = |disk| state_of(disk) == Ok(PathState::Open) || reconnection(cx, host, disk).is_some();
-    if !hang_turns_into_errors && !selected_disks(cx, only).all(is_back) {
-        return Err(Illegal::SoAlready);
-    }
-    set_paths(cx, host, only, state)?;
-    if let Some(lasts) = lasts {
-        hosts::undo_after(cx, Undo::Mend(host, only), lasts);
-    }
-    Ok(())
-}
-
-/// Ends the cut of a host's path to one disk, or to all. Each path works again when the host has reconnected.
-pub(crate) fn mend(cx: &mut Simulation<'_>, host: Host, only: Option<u8>) -> Result<(), Illegal> {
-    let scenario = cx.case.scenario;
-    if selected_disks(cx, only).all(|disk| scenario.reconnect(disk.0.into()).is_none()) {
-        return set_paths(cx, host, only, PathState::Open);
-    }
-    for disk in selected_disks(cx, only) {
-        let is_cut = cx.world.disk(disk).path(sim_disk::PathId(host.0)) != Ok(PathState::Open);
-        match scenario.reconnect(disk.0.into()) {
-            _ if !is_cut || reconnection(cx, host, disk).is_some() => {}
-            Some(time) => {
-                let micros = cx.dice.faults.within(time);
-                hosts::undo_after(cx, Undo::Reconnect(host, disk), micros);
-            }
-            None => set_paths(cx, host, Some(disk.0), PathState::Open)?,
-        }
-    }
-    Ok(())
-}
-
-/// Returns the place in `cx.undos` of a host's reconnection to a disk. `None`: none is under way.
-fn reconnection(cx: &Simulation<'_>, host: Host, disk: DiskId) -> Option<usize> {
-    cx.undos.iter().position(|(_, undo)| *undo == Undo::Reconnect(host, disk))
-}
-
-/// Returns the disk with the index `only`, or all disks if that is `None`.
-fn selected_disks(cx: &Simulation<'_>, only: Option<u8>) -> impl Iterator<Item = DiskId> + use<> {
-    let all = 0..cx.case.setup.disks.len() as u8;
-    all.filter(move |disk| only.is_none_or(|only| only == *disk)).map(DiskId)
-}
-
-/// Sets the state of a host's path to one disk, or to all if `only` is `None`. Retries the I/O that a hung path has
-/// held up.
-pub(crate) fn set_paths(
-    cx: &mut Simulation<'_>,
-    host: Host,
-    only: Option<u8>,
-    state: PathState,
-) -> Result<(), Illegal> {
-    for disk in selected_disks(cx, only) {
-        let pending = reconnection(cx, host, disk);
-        // A cut that begins before the host has reconnected only continues the outage.
-        if pending.is_none() || cx.world.disk(disk).path(sim_disk::PathId(host.0)) != Ok(state) {
-            cx.act(Action::SetPath { host, disk, state })?;
-        }
-        if let Some(place) = pending {
-            let (entry, _) = cx.undos.remove(place);
-            cx.queue.remove(entry);
-        }
-    }
-    io_outcomes::retry_held(cx, host);
-    Ok(())
 }
 
 /// Gives a host its access to all disks back, after the fault `revoke`. If its old I/O is still in flight, tries again

@@ -42,6 +42,7 @@ pub mod outcome;
 mod outlook;
 mod overtime;
 pub mod panics;
+mod paths;
 pub(crate) mod queue;
 pub mod quiet;
 pub mod report;

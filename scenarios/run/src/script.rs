@@ -173,9 +173,9 @@ fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: H
             hosts::stall(cx, host, Part::Host, lasts)?;
             cx.act(Action::StopClock { host })
         }
-        Command::Cut(state, only) => injection::cut(cx, host, *state, *only, lasts),
+        Command::Cut(state, only) => crate::paths::cut(cx, host, *state, *only, lasts),
         // `None`: the paths to all disks.
-        Command::Mend => injection::mend(cx, host, None),
+        Command::Mend => crate::paths::mend(cx, host, None),
         Command::JumpClock(by) => {
             let micros = cx.dice.script.within(*by);
             cx.act(Action::JumpClock { host, micros })

@@ -229,6 +229,8 @@ impl RunSink<'_> {
             | Event::VolumeWrite { .. }
             | Event::Signalled { .. }
             | Event::KillpathRun { .. }
+            | Event::Stalled { part: model::action::Part::Host, .. }
+            | Event::Resumed { part: model::action::Part::Host, .. }
             | Event::Up { .. }
             | Event::DaemonUp { .. }
             | Event::DaemonDown { .. }

@@ -127,7 +127,7 @@ fn violation_text(answer: &Answer, subject: &FileSubject<'_>, again: &str) -> St
             write_path(&mut text, found);
         }
     }
-    let _ = write!(text, "\nWhat to do. {}", advice_about_violation(judged, subject));
+    let _ = write!(text, "\nWhat to do. {}", advice_about_violation(judged, subject, account.as_ref()));
     if answer.trace().is_some() {
         let _ = writeln!(text, "{PURPOSE_OF_PAGE}:\n  {again} --report violation.html");
     }
@@ -147,14 +147,15 @@ fn meaning_of_times(world: &Scenario) -> &'static str {
     }
 }
 
-fn advice_about_violation(judged: &CheckResult, subject: &FileSubject<'_>) -> String {
+fn advice_about_violation(judged: &CheckResult, subject: &FileSubject<'_>, account: Option<&Account>) -> String {
+    let breaks_assumption = account.is_some_and(|account| account.broken_assumption.is_some());
     let FileSubject { scenario, profile, mutant, .. } = *subject;
     let with_all_fixes = format!("leaselab check {} --profile hardened", word(scenario));
     let advice = if mutant.is_some() {
         "Nothing needs doing if the deliberate bug has caused this. Search without it to see."
     } else if judged.property.as_deref().and_then(Property::from_id).is_none() {
         "This is a bug of leaselab. Please report it, with the command after \"Again:\"."
-    } else if scenario.beyond && (scenario.check.is_some() || !profile.is_sanlock()) {
+    } else if breaks_assumption || scenario.beyond && (scenario.check.is_some() || !profile.is_sanlock()) {
         "This scenario has a fault that sanlock is not built to survive. Make sure that it cannot happen on your hosts."
     } else if profile == ProfileName::WithoutLeases {
         "This cluster runs without leases, which are meant to prevent this. Use them on your hosts."

@@ -133,6 +133,9 @@ fn names(text: &str, prefix: &str, counts: std::ops::RangeInclusive<usize>) -> R
     }
 }
 
+/// The one recipe that fits each cluster with VMs.
+const HOST_DIES: &str = "host-dies";
+
 /// The longest name of a host or a VM, in bytes.
 const NAME_MAX: usize = 47;
 
@@ -173,8 +176,9 @@ fn statement(arguments: &New) -> Result<Option<Statement>, Misuse> {
     let product = statement.site.product;
     let (fits, expected) = match product {
         Product::Lvm => (arguments.kind == Kind::Lvm, "lvm"),
-        Product::OvirtHosted => (matches!(arguments.kind, Kind::Vm | Kind::Cluster), "vm or cluster"),
-        _ => (matches!(arguments.kind, Kind::Lease | Kind::Vm | Kind::Cluster), "lease, vm or cluster"),
+        _ if arguments.kind.name_and_help().0 == HOST_DIES => return Ok(Some(statement)),
+        Product::OvirtHosted => (matches!(arguments.kind, Kind::Vm | Kind::Cluster), "vm, cluster or host-dies"),
+        _ => (matches!(arguments.kind, Kind::Lease | Kind::Vm | Kind::Cluster), "lease, vm, cluster or host-dies"),
     };
     if fits {
         return Ok(Some(statement));
@@ -221,11 +225,18 @@ fn text(arguments: &New, statement: Option<Statement>) -> String {
     };
     // For a single lease, the other hosts come later, so that the first one gets it.
     let late = if *kind == Kind::Lease { "starts = \"40s..90s\"\n" } else { "" };
-    let stated = statement.map(|statement| tables_of(&statement, *io_timeout, &hosts[1]));
+    // The death of the hosted engine's host is the worst one.
+    let loses_engine =
+        kind.name_and_help().0 == HOST_DIES && statement.is_some_and(|it| it.site.product == Product::OvirtHosted);
+    let stated = statement.map(|statement| tables_of(&statement, *io_timeout, &hosts[usize::from(!loses_engine)]));
     let value = |word: &str| match word {
         "profile" => statement.map_or(ProfileName::Sanlock385, |stated| stated.site.profile).id().to_owned(),
         "stated cluster" => stated.clone().unwrap_or_default(),
         "storage of lvm" => stated.clone().unwrap_or_else(|| usual_storage_of_lvm(*io_timeout)),
+        "time for a death" => if loses_engine { "1200" } else { "450" }.to_owned(),
+        "last start" => {
+            if loses_engine { "\nnth = 2  # The hosted engine starts first, on the same host." } else { "" }.to_owned()
+        }
         "first" => hosts[0].clone(),
         "second" => hosts[1].clone(),
         "other hosts" => hosts[1..].iter().map(|host| format!("[[host]]\nlabel = {host}\n{late}\n")).collect(),

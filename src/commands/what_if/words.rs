@@ -8,6 +8,7 @@ use reports::account::Harm;
 use reports::results::Counts;
 use reports::table::columns;
 use reports::what_if::Comparison;
+use reports::what_if::sweep::Sweep;
 use scenarios::Settings;
 use text::table::folded;
 use text::wrap::WIDTH;
@@ -58,11 +59,42 @@ pub(super) fn print(
     screen.titled("Not tested", &format!("The runs cover only this scenario, and not your real hosts.{more}"))
 }
 
+pub(super) fn print_sweep(
+    sweep: &Sweep,
+    work: &Work<'_>,
+    runs: &[Vec<Harm>],
+    screen: &mut Screen,
+) -> Result<(), Misuse> {
+    let is_verbose = work.arguments.verbose;
+    screen.long_headline(crate::colour::severity_if(false, !sweep.has_good_value()), &[sweep.headline() + "."])?;
+    let (titles, rows) = sweep.table(is_verbose);
+    let table = folded(&columns(&titles.iter().map(String::as_str).collect::<Vec<_>>(), &rows), WIDTH);
+    let lead = sweep.lead().into_iter().map(|sentence| sentence + "\n").collect::<String>();
+    screen.prose(&format!("{lead}\n{}\n", table.trim_start_matches('\n')))?;
+    screen.prose(&[&[sweep.caption()][..], &faults(work, runs)].concat().join("\n"))?;
+    let commands = sweep.commands(is_verbose);
+    if !commands.is_empty() {
+        screen.say("\nTo see a bad run:\n")?;
+        screen.lines(&commands.iter().map(|command| format!("  {command}\n")).collect::<Vec<_>>().concat())?;
+    }
+    for warning in &sweep.warnings {
+        screen.prose(&format!("\n{warning}"))?;
+    }
+    screen.say("\n")?;
+    screen.titled("Not tested", "The runs cover only this scenario, and not your real hosts.")
+}
+
 /// Returns the length of the scenario's outage, in words. `None`: it has not exactly one, or its end is unknown.
 fn length_of_outage(work: &Work<'_>) -> Option<String> {
-    let outages = tune::scripted::outages(work.variants.first()?);
+    let outages = tune::scripted::outages(work.variants.first().filter(|_| !super::changes_length(work.choices))?);
     let [outage] = &outages[..] else { return None };
     outage.most().map(|_| tune::words::length(outage))
+}
+
+/// Says that a range in a choice is no sweep. `None`: no choice has one.
+pub(super) fn drawn(choices: &[&Settings]) -> Option<String> {
+    let (key, range) = choices.iter().flat_map(|choice| &choice.0).find(|(_, value)| value.contains(".."))?;
+    Some(format!("The values of {key} were drawn from {range}. To try them one by one, use `--sweep {key}={range}`."))
 }
 
 /// Says why the comparison has ended at these `settings`.

@@ -121,7 +121,10 @@ fn search_derived(
             // An expected violation must hide neither an unexpected one, nor that a search was cut off.
             Some(earlier) if earlier.judged.property.is_some() => {
                 let is_new = answer.judged.property.is_some() && answer.judged.standing != Expectation::Expected;
-                is_last && (is_new || earlier.judged.standing == Expectation::Expected)
+                // Two winners of a ballot are only the step before two owners.
+                let is_its_effect = earlier.judged.property.as_deref() == Some(Property::Agreement.id())
+                    && answer.judged.property.is_some();
+                is_last && (is_new || is_its_effect || earlier.judged.standing == Expectation::Expected)
             }
             Some(_) => is_last || goes_on || matches!(shape, WorldShape::Pair(_)) && answer.stopped.is_none(),
         };

@@ -5,6 +5,7 @@ mod origin;
 mod purpose;
 mod scope;
 mod shared;
+mod views;
 mod volumes;
 mod within;
 
@@ -14,7 +15,7 @@ use crate::status::file::File;
 use crate::status::lockspace::Health;
 use inputs::claims::{self, Claim, GLOBAL_LOCK, GROUP_LOCK, Terms, Thing, Witness};
 use inputs::lvm::Listed;
-use inputs::status::Seen;
+use inputs::status::{Seen, Status};
 use lease_core::printable::shown;
 pub(crate) use origin::{Origin, short};
 pub use scope::Scope;
@@ -46,6 +47,7 @@ struct Host<'a> {
     /// Whether it has left a lockspace or joined one again, which a client may have outlived.
     has_rejoined: bool,
     seen: Vec<&'a Seen>,
+    statuses: Vec<&'a Status>,
     /// When outputs were collected, in seconds since 1970.
     dates: BTreeSet<u64>,
     /// When sanlock was asked, in seconds since boot.
@@ -119,6 +121,7 @@ impl<'a> Table<'a> {
                 let Some(label) = labels.of_daemon(status) else { continue };
                 let host = hosts.entry(label).or_default();
                 host.heard.insert(Witness::Sanlock);
+                host.statuses.push(status);
                 host.claims.extend(claims::of_status(status));
                 let leases = status.leases.iter().filter(|lease| !is_group(&lease.lockspace));
                 host.clients.extend(leases.map(|lease| status.processes.get(&lease.pid).map_or("", String::as_str)));

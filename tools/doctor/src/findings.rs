@@ -15,6 +15,7 @@ mod resource;
 mod xleases;
 
 use explain::procedures::Procedure;
+use explain::settings::Edit;
 use images::disk::{Disk, Lockspace, Resource};
 use images::format;
 use lease_core::format::{DeltaLease, Name};
@@ -50,6 +51,9 @@ pub struct Finding {
     /// The names of the procedures that carry the advice out.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub procedures: Vec<&'static str>,
+    /// The settings that the advice makes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub edits: Vec<Edit>,
     /// A command that shows possible consequences in the simulator.
     pub simulate: Option<&'static str>,
     /// Whether the terminal leaves this note out. It keeps a `kind` of an earlier release for other programs.
@@ -69,6 +73,7 @@ impl Finding {
             what: what.into(),
             advice: None,
             procedures: Vec::new(),
+            edits: Vec::new(),
             simulate: None,
             json_only: false,
             part_of: None,
@@ -88,6 +93,11 @@ impl Finding {
     /// Adds what the user should do.
     pub(crate) fn advise(self, advice: impl Into<String>) -> Finding {
         Finding { advice: Some(advice.into()), ..self }
+    }
+
+    /// Advises to make some settings. `rest` follows their instructions.
+    pub(crate) fn advise_edits(self, edits: &[Edit], rest: &str) -> Finding {
+        Finding { edits: edits.to_vec(), ..self.advise(tune::edits::words(edits) + rest) }
     }
 
     /// Adds the procedures that carry the advice out.

@@ -33,6 +33,8 @@ pub struct Hosts {
     pub configurations: Vec<Configuration>,
     files: Vec<File>,
     reports: Vec<Report>,
+    /// The files that are named like an output, and have something else.
+    unread: BTreeSet<String>,
     unread_logs: BTreeSet<String>,
     read_logs: BTreeSet<String>,
     logs: Vec<logs::Log>,
@@ -51,6 +53,15 @@ fn empty_output(source: &Source) -> Option<Outputs> {
 /// Returns the beginning of a file without its last line, which may be cut. A single line is returned as it is.
 fn whole_lines(beginning: &str) -> &str {
     beginning.rsplit_once('\n').map_or(beginning, |(lines, _)| lines)
+}
+
+/// Whether a file has the name of an output that is judged. A support archive has such names deeper down for other things.
+fn is_named_like_output(source: &Source, folder: &Path) -> bool {
+    let Some(path) = source.path().and_then(|path| path.strip_prefix(folder).ok()) else { return false };
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let command = name.trim_end_matches(".txt").rsplit('.').next().unwrap_or_default();
+    path.components().count() <= 2
+        && ["mounts", "mount", "status", "hosts", "multipath", "multipathd"].contains(&command)
 }
 
 fn is_sanlock_log(source: &Source) -> bool {
@@ -140,7 +151,11 @@ impl Hosts {
             let beginning = source.beginning();
             let start = Outputs::read(&Source::text("", None, &beginning));
             if Report::read(&source, whole_lines(&beginning)).is_some() {
-                is_known |= self.add_report(&source, &source.read_text()?);
+                if self.add_report(&source, &source.read_text()?) {
+                    is_known = true;
+                } else {
+                    self.unread.insert(source.name);
+                }
             } else if start.is_ok_and(|start| !start.is_empty() && start.log.is_empty()) {
                 self.add(&source, Outputs::read(&source)?, news)?;
                 is_known = true;
@@ -148,6 +163,12 @@ impl Hosts {
                 self.add(&source, outputs, news)?;
             } else if is_sanlock_log(&source) || logs::begins_like_a_log(&beginning) {
                 logs.push(source);
+            // /etc/hosts has the same name as an output.
+            } else if is_named_like_output(&source, folder)
+                && !beginning.trim().is_empty()
+                && !beginning.lines().any(|line| line.starts_with("127.0."))
+            {
+                self.unread.insert(source.name);
             }
         }
         let (has_state, has_sanlock_log) = (is_known, logs.iter().any(is_sanlock_log));
@@ -312,7 +333,18 @@ impl Hosts {
         // A daemon may not have read its configuration yet, so each kind of input is compared with its own.
         found.extend(peers::compare(&self.files.iter().flat_map(File::peers).collect::<Vec<_>>()));
         found.extend(peers::compare(&configured));
-        found.extend(Table::new(&self.files).findings());
+        let table = Table::new(&self.files);
+        found.extend(table.findings());
+        table.compare_views(&mut found);
+        found.extend(crate::servers::findings(&self.files));
+        found.extend(self.unread.iter().map(|name| {
+            Finding::open(
+                "file-not-read",
+                shown(name).to_string(),
+                "doctor does not understand it, and has not checked it",
+            )
+            .advise("it must have the output of its command, and no other lines")
+        }));
         let unknown = self.files.iter().flat_map(File::unknown).collect::<Vec<_>>();
         if !unknown.is_empty() {
             for finding in found.iter_mut().filter(|finding| WRITING.contains(&finding.kind)) {

@@ -17,6 +17,7 @@ pub mod ovirt;
 mod peers;
 mod purpose;
 pub mod reader;
+mod servers;
 pub mod settings;
 pub mod status;
 mod stream;

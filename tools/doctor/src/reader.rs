@@ -9,9 +9,11 @@ use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
-/// O_DIRECT as Linux defines it. ARM and PowerPC have one value; x86, s390 and RISC-V have the other.
-const DIRECT: i32 = if cfg!(any(target_arch = "aarch64", target_arch = "arm", target_arch = "powerpc64")) {
+/// O_DIRECT as Linux defines it. The last value is that of x86, s390 and RISC-V.
+const DIRECT: i32 = if cfg!(any(target_arch = "aarch64", target_arch = "arm")) {
     0o200_000
+} else if cfg!(any(target_arch = "powerpc", target_arch = "powerpc64")) {
+    0o400_000
 } else {
     0o40_000
 };

@@ -1,6 +1,7 @@
 //! The rules about the timeouts of one daemon that hold for its configuration and for its status alike.
 
 use crate::findings::Finding;
+use explain::settings::WATCHDOG_TIMEOUT;
 use inputs::boot::USUAL_WATCHDOG;
 use tune::advice::WATCHDOG_MIN;
 
@@ -32,11 +33,10 @@ fn check_watchdog(place: &str, watchdog: u64) -> Option<Finding> {
         "watchdog_fire_timeout is {watchdog} s. Below {WATCHDOG_MIN} s, a short delay of sanlock's watchdog daemon \
          (wdmd) resets a healthy host"
     );
-    let advice = "set watchdog_fire_timeout = 60 on all hosts, and restart their wdmd and sanlock while no host is \
-        in a lockspace";
-    (1..u64::from(WATCHDOG_MIN))
-        .contains(&watchdog)
-        .then(|| Finding::wrong("watchdog-too-short", place, what).advise(advice))
+    let rest = " on all hosts, and restart their wdmd and sanlock while no host is in a lockspace";
+    (1..u64::from(WATCHDOG_MIN)).contains(&watchdog).then(|| {
+        Finding::wrong("watchdog-too-short", place, what).advise_edits(&[WATCHDOG_TIMEOUT.to(USUAL_WATCHDOG)], rest)
+    })
 }
 
 /// Reports a daemon that may send SIGKILL only after the watchdog has reset the host. `grace` is the time from SIGTERM

@@ -225,6 +225,9 @@ pub(crate) struct Incident {
     /// The index of the lockspace of the hosted engine, which is oVirt's manager in a virtual machine of its own
     /// cluster.
     pub(crate) hosted: Option<usize>,
+    /// Whether a status shows NFS domains or a hosted engine.
+    pub(crate) shows_ovirt: bool,
+    pub(crate) layout: Option<crate::ovirt::Layout>,
     /// Which process holds or asks for which resource.
     pub(crate) claims: Vec<Claim>,
     /// The failures that the scenario repeats, in order. All times count from the renewal before the first one.
@@ -309,6 +312,8 @@ impl Incident {
             claims: Vec::new(),
             pool: Vec::new(),
             hosted: None,
+            shows_ovirt: false,
+            layout: None,
             failures,
             departures: Vec::new(),
             earlier,
@@ -339,7 +344,7 @@ impl Incident {
             .iter()
             .filter_map(|pool_lease| incident.pool_member(pool_lease, &disk_leases[pool_lease.lease]))
             .collect();
-        incident.hosted = incident.lockspaces.iter().position(|name| name == pool::HOSTED);
+        incident.hosted = incident.lockspaces.iter().position(|name| name == inputs::exports::OF_AGENTS);
         for failure in incident.failures.iter_mut().filter(|_| !stated.is_empty()) {
             // If the user states that the storage was back before the leases were lost, the host kept them.
             failure.lost = failure.lost.filter(|lost| failure.ends.is_none_or(|ends| ends.1 >= *lost));
@@ -352,6 +357,7 @@ impl Incident {
         if let Some(begins) = begins {
             incident.find_departures(&facts, begins);
         }
+        incident.add_layout(&facts, &vms);
         Ok(incident)
     }
 
@@ -641,6 +647,10 @@ impl Incident {
         }
         for (index, vm) in self.vms.iter_mut().enumerate() {
             vm.name = format!("VM{}", index + 1);
+        }
+        if let Some(layout) = &mut self.layout {
+            (1..).zip(&mut layout.storages).for_each(|(number, storage)| storage.name = format!("SD{number}"));
+            (self.vms.len() + 1..).zip(&mut layout.unleased).for_each(|(number, vm)| vm.0 = format!("VM{number}"));
         }
         for (index, lockspace) in self.lockspaces.iter_mut().enumerate() {
             *lockspace = format!("{of_lockspace}{}", index + 1);

@@ -11,6 +11,7 @@
 mod facts;
 mod image;
 mod incident;
+mod ovirt;
 mod pool;
 mod write;
 

@@ -8,9 +8,6 @@ use crate::image::{DiskLease, name_text};
 use images::disk::Disk;
 use lease_core::format::XleasesRecord;
 
-/// The lockspace of the hosted engine's agents.
-pub(crate) const HOSTED: &str = "hosted-engine";
-
 /// What the owner of a lease is in a pool.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Role {
@@ -42,7 +39,8 @@ pub(crate) fn take_pool_leases(disk: &Disk, leases: &mut [DiskLease]) -> Vec<Poo
     let (managers, mut volumes): (Vec<_>, Vec<_>) = others.into_iter().partition(|index| leases[*index].name == "SDM");
     // The hosted engine is the only machine that runs with the lease of a volume.
     volumes.retain(|index| !leases[*index].holders.is_empty());
-    let is_hosted = disk.lockspaces.iter().any(|space| name_text(&space.name) == HOSTED) && volumes.len() == 1;
+    let is_hosted =
+        disk.lockspaces.iter().any(|space| name_text(&space.name) == inputs::exports::OF_AGENTS) && volumes.len() == 1;
     let mut roles = machines.into_iter().map(|lease| (Role::Machine, lease)).collect::<Vec<_>>();
     if is_hosted {
         roles.push((Role::HostedEngine, volumes[0]));

@@ -6,6 +6,7 @@
 //! found on disk images.
 
 mod lvm;
+mod ovirt;
 
 use crate::facts::INCIDENT;
 use crate::incident::{Between, Claim, Failure, FailureKind, Host, Incident, Process};
@@ -62,7 +63,11 @@ pub(crate) fn scenario(incident: &Incident) -> String {
     let join = 2.0 * incident.hosts.iter().map(|host| host.io_timeout).fold(10, u64::max) as f64;
     // lvmlockd starts one group after the other, and the first renewal for events is a round later.
     let join = if incident.is_lvm() { (join + 1.0) * (incident.groups.len() + 2) as f64 } else { join };
-    let _ = write!(text, "\n[run]\nduration = \"{}s\"\nheal = false\n", (join + last_event + 10.0).ceil());
+    if let Some(layout) = &incident.layout {
+        ovirt::write_run(incident, layout, join, &mut text);
+    } else {
+        let _ = write!(text, "\n[run]\nduration = \"{}s\"\nheal = false\n", (join + last_event + 10.0).ceil());
+    }
     // Fewer ids than hosts mean that two hosts have the same id.
     let ids = incident.hosts.iter().map(|host| host.id).collect::<BTreeSet<_>>();
     if ids.len() < incident.hosts.len() || incident.hosts.iter().any(|host| !host.use_watchdog || host.io_timeout < 3) {
@@ -198,7 +203,8 @@ impl Incident {
         let before = &self.hosts[host].processes[..process];
         // Each member of the pool has one number, and the pool manager a second one.
         let of_pool = self.pool.len() + usize::from(!self.pool.is_empty());
-        self.vms.len() + of_pool + before.iter().filter(|process| process.vm.is_none()).count()
+        let unleased = self.layout.as_ref().map_or(0, |layout| layout.unleased.len());
+        self.vms.len() + unleased + of_pool + before.iter().filter(|process| process.vm.is_none()).count()
     }
 
     /// Describes a claim for a comment: `PROCESS on HOST holds RESOURCE`, or `asks for` it.
@@ -216,6 +222,9 @@ impl Incident {
 
 /// Returns the first line of the scenario: a sentence about the worst failure, and about who asks for leases.
 fn title(incident: &Incident) -> String {
+    if let Some(server) = incident.layout.as_ref().and_then(|layout| layout.main_server(incident)) {
+        return format!("What if {} dies? It also serves a storage of the cluster.", incident.label(server));
+    }
     let labels = |failures: &mut dyn Iterator<Item = &Failure>| {
         failures.map(|failure| incident.label(failure.host)).collect::<BTreeSet<_>>()
     };
@@ -259,6 +268,11 @@ fn title(incident: &Incident) -> String {
 fn opening_comment(incident: &Incident) -> String {
     let mut text = format!("# {}\n#\n# Written by `leaselab scenario import`.", title(incident));
     let mut limits = String::new();
+    if let Some(layout) = &incident.layout {
+        limits += &ovirt::assumptions(incident, layout);
+    } else if incident.shows_ovirt {
+        limits += "#\n# Left out of this replay: NFS and its servers, oVirt's HA agents, and VMs without a lease.\n";
+    }
     if incident.has_unknown_lines {
         limits += "#\n# The logs have words that leaselab does not know. More may have happened than is played here.\n";
     }
@@ -460,8 +474,14 @@ fn write_areas(incident: &Incident, text: &mut String) {
     if incident.is_lvm() {
         return lvm::write_groups(incident, text);
     }
-    for (lockspace, format) in incident.lockspaces.iter().zip(&incident.formats) {
+    if let Some(layout) = &incident.layout {
+        ovirt::write_storages(incident, layout, text);
+    }
+    for (index, (lockspace, format)) in incident.lockspaces.iter().zip(&incident.formats).enumerate() {
         let _ = writeln!(text, "[[lockspace]]\nname = {}", toml_string(lockspace));
+        if let Some(layout) = &incident.layout {
+            let _ = writeln!(text, "storage = {}", toml_string(&layout.storages[layout.places[index]].name));
+        }
         *text += if format.is_caw() { "leases = \"caw\"\n" } else { "" };
         *text += if format.has_timeout() { "" } else { "timeout = false\n" };
     }
@@ -484,6 +504,9 @@ fn write_areas(incident: &Incident, text: &mut String) {
 /// Writes the virtual machines, and the storage of those whose ends are known. The logs say when each machine was
 /// started, so oVirt's simulated manager starts none.
 fn write_machines(incident: &Incident, text: &mut String) {
+    if let Some(layout) = &incident.layout {
+        return ovirt::write_machines(incident, layout, text);
+    }
     if incident.vms.is_empty() {
         return;
     }

@@ -63,6 +63,12 @@ impl Setting {
         6.0 * self.io_timeout - 2.0
     }
 
+    /// Returns the longest io_timeout with which a host that joins waits long enough for a healthy owner. sanlock 5.1.1
+    /// waits only for the watchdog's timeout, and an owner renews every two io_timeouts.
+    pub(crate) fn longest_for_newcomers(&self) -> f64 {
+        (self.watchdog / 2.0).ceil() - 1.0
+    }
+
     /// Returns the probability that an outage of this length costs the lease, which kills all clients that use it.
     pub fn loses_lease(&self, outage: f64) -> f64 {
         // The last renewal is from 0 to P old when the outage begins. So the probability rises evenly from 8N - P to

@@ -2,6 +2,7 @@
 //! Otherwise each product gets a sentence.
 
 use crate::answer::{Answer, Outages, Settings};
+use crate::edits;
 use crate::evidence::USUAL_IO_TIMEOUT;
 use crate::multipath::Retries;
 use explain::procedures::{Instructions, NEW_TIMEOUT, Names};
@@ -121,51 +122,33 @@ fn introduction(answer: &Answer) -> String {
 fn of_sanlock(answer: &Answer, detail: Detail) -> Vec<String> {
     let mut lines = of_io_timeout(answer, detail);
     if let Some(seconds) = answer.watchdog_to_set {
-        lines.push(format!("With each product, the watchdog needs its timeout. {}", watchdog_step(seconds)));
+        lines.push(format!(
+            "With each product, {}. The other values fit only that timeout. With --product and --storage, tune has the \
+             steps that set and check it.",
+            table::WATCHDOG_TIMEOUT.to(seconds).instruction
+        ));
     }
     lines
 }
 
-/// Says how to set the watchdog's timeout, and how to verify it.
-pub(crate) fn watchdog_step(seconds: u32) -> String {
-    format!(
-        "Only when `sanlock client status` lists no lockspace on any host, set `{}` in /etc/sanlock/sanlock.conf on \
-         each, and restart wdmd and sanlock. Go on only if `sanlock client status -D` shows \
-         `watchdog_fire_timeout={seconds}` on every host. Otherwise stop, and put all old values back before any \
-         host joins: the new ones fit only that timeout.",
-        table::WATCHDOG_TIMEOUT.line(seconds)
-    )
-}
-
 /// Says for each product where to set the io_timeout. Empty without a recommendation.
 fn of_io_timeout(answer: &Answer, detail: Detail) -> Vec<String> {
-    let Some((io_timeout, fitting)) = answer.recommended.zip(answer.settings) else { return Vec::new() };
-    let lvmlockd = table::LVMLOCKD_IO_TIMEOUT.line(io_timeout);
+    let Some(io_timeout) = answer.recommended else { return Vec::new() };
+    let lvmlockd = table::LVMLOCKD_IO_TIMEOUT.to(io_timeout);
     if answer.is_for_lvm {
-        return vec![format!("Start lvmlockd with `{lvmlockd}`.")];
+        return vec![lvmlockd.sentence() + "."];
     }
-    let mut ovirt = format!(
-        "For oVirt, set `{}` under [sanlock] in {}.",
-        table::VDSM_IO_TIMEOUT.line(io_timeout),
-        table::VDSM_FILE
-    );
-    let mut lvm = format!("For LVM and Incus, start lvmlockd with `{lvmlockd}`.");
-    if detail == Detail::Verbose {
-        let interval = table::VDSM_WATCHDOG_INTERVAL.line(fitting.spm_watchdog_interval);
-        ovirt += &format!(" vdsm also recommends `{interval}` under [spm].");
-        if answer.changes_io_timeout() {
-            lvm += &format!(" `leaselab explain {}` has the steps.", NEW_TIMEOUT.name);
-        }
+    let (vdsm, is_verbose) = (edits::of_vdsm(io_timeout.into()), detail == Detail::Verbose);
+    let mut lvm = format!("For LVM and Incus, {}.", lvmlockd.instruction);
+    if is_verbose && answer.changes_io_timeout() {
+        lvm += &format!(" `leaselab explain {}` has the steps.", NEW_TIMEOUT.name);
     }
-    let libvirt = table::LIBVIRT_IO_TIMEOUT.line(io_timeout);
+    let own_script = table::ADD_LOCKSPACE_IO_TIMEOUT.to(io_timeout).instruction;
     vec![
-        ovirt,
+        format!("For oVirt, {}.", edits::words(if is_verbose { &vdsm } else { &vdsm[..1] })),
         lvm,
-        format!("For libvirt with auto_disk_leases, set `{libvirt}` in qemu-sanlock.conf."),
-        format!(
-            "For libvirt with <lease> elements in the VMs' XML, add `-o {io_timeout}` to your own `sanlock client \
-             add_lockspace` command."
-        ),
+        format!("For libvirt with auto_disk_leases, {}.", table::LIBVIRT_IO_TIMEOUT.to(io_timeout).instruction),
+        format!("For a <lease> of libvirt, {own_script}."),
     ]
 }
 
@@ -175,27 +158,19 @@ fn of_storage(answer: &Answer) -> Vec<String> {
     if answer.is_for_lvm {
         return vec![of_multipath(answer, &fitting)];
     }
-    let nfs = format!(
-        "For NFS, mount with `soft,{},{}`. In oVirt, set {} and {} in each storage domain's Custom Connection \
-         Parameters instead. {}",
-        table::NFS_TIMEO.line(fitting.nfs_timeo),
-        table::NFS_RETRANS.line(fitting.nfs_retrans),
-        table::OVIRT_TIMEO.line(fitting.nfs_timeo),
-        table::OVIRT_RETRANS.line(fitting.nfs_retrans),
-        table::SOFT_RISK
-    );
+    let mount = scenarios::Mount::soft(fitting.nfs_timeo, fitting.nfs_retrans);
+    let (options, fields) = (edits::options(mount), edits::words(&edits::of_domains(mount)));
+    let nfs = format!("For NFS, mount with `{options}`. In oVirt, {fields}. {}", table::SOFT_RISK);
     vec![nfs, of_multipath(answer, &fitting)]
 }
 
 fn of_multipath(answer: &Answer, fitting: &Settings) -> String {
     let row = answer.chosen_row();
     let mut text = format!(
-        "For multipath, set `{}` under overrides and `{}` under defaults, in a file in /etc/multipath/conf.d. With \
-         `queue` or a no_path_retry above {}, a long outage can make the watchdog reset hosts. But if hosts boot from \
-         the SAN, keep `no_path_retry queue` for that boot disk.",
-        table::NO_PATH_RETRY.line(fitting.no_path_retry),
-        table::POLLING_INTERVAL.line(fitting.polling_interval),
-        row.most_retries
+        "For multipath, {}. With `queue` or a no_path_retry above {}, hosts can be reset. But {}.",
+        edits::words_for_multipath(fitting.no_path_retry),
+        row.most_retries,
+        table::BOOT_DISK_RETRY.to("queue").instruction
     );
     let queued = Retries::new(fitting.no_path_retry).queues_for();
     if queued < row.survives {

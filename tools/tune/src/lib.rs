@@ -14,6 +14,7 @@
 
 pub mod advice;
 pub mod answer;
+pub mod edits;
 pub mod evidence;
 pub mod formulas;
 pub mod instructions;

@@ -1,11 +1,14 @@
 //! The *plan of a change*: the tested advice for a stated cluster, or the reason why no setting is safe there.
 
+mod limits;
 mod refusal;
 mod settings;
+mod step;
 mod steps;
 
 use crate::answer::{Answer, Outages};
 use crate::evidence::USUAL_IO_TIMEOUT;
+use crate::formulas::Setting;
 use crate::instructions::{Detail, bullets, items};
 use crate::multipath::Retries;
 use crate::proof::Proof;
@@ -14,13 +17,20 @@ use crate::statement::Statement;
 use crate::wait::Wait;
 use crate::words::price;
 use inputs::boot::USUAL_WATCHDOG;
+use limits::Limit;
 use scenarios::{Product, ProfileName, Transport};
 use serde_json::{Value, json};
 use settings::Entry;
-use steps::Limit;
+use step::Step;
 use text::html;
-use text::html::{Html, with_code};
-use text::wrap::{labelled, paragraph};
+use text::html::Html;
+use text::wrap::paragraph;
+
+/// The shortest io_timeout of the fault model, in seconds.
+const IO_TIMEOUT_MIN: u32 = 3;
+const BEFORE_RULES: &str = "Keep to these rules for good:";
+const BEFORE_STEPS: &str = "Take these steps, in this order, as root. Run one command at a time, and go no further if \
+    one fails. Finish each step on all hosts before the next.";
 
 /// What to do on a stated cluster.
 #[derive(Clone, PartialEq, Debug)]
@@ -40,21 +50,22 @@ pub struct Plan {
     changes_watchdog: bool,
     /// Whether the runs had a watchdog timeout that their release of sanlock cannot have.
     needs_later_release: bool,
-    /// Which wait for the storage is dangerous, in a sentence.
-    caution: &'static str,
-    steps: Vec<String>,
+    /// What holds for good, in sentences.
+    rules: Vec<String>,
+    /// So many of them, from the first on, are also printed without the steps.
+    urgent_rules: usize,
+    steps: Vec<Step>,
     /// What the settings cannot save, in sentences.
     limits: Vec<Limit>,
     /// If no setting is safe: what would help.
     remedies: Vec<String>,
 }
 
-/// Returns the longest io_timeout with which a host that joins waits long enough for a healthy owner. sanlock 5.1.1
-/// waits only for the watchdog's timeout, and an owner renews every two io_timeouts. `None`: there is no such limit.
-fn longest_safe(statement: &Statement, watchdog: f64) -> Option<u32> {
+/// Returns the longest io_timeout that is safe on this cluster. `None`: there is no such limit.
+fn longest_safe(statement: &Statement, setting: &Setting) -> Option<u32> {
     // lvmlockd does not wait for an owner.
     let is_exposed = statement.site.profile == ProfileName::Sanlock51 && statement.site.product != Product::Lvm;
-    is_exposed.then(|| (watchdog / 2.0).ceil() as u32 - 1)
+    is_exposed.then(|| setting.longest_for_newcomers() as u32)
 }
 
 /// Tests the recommendation on the cluster of the answer's statement, and gives the answer its plan. Takes the
@@ -66,9 +77,12 @@ fn longest_safe(statement: &Statement, watchdog: f64) -> Option<u32> {
 /// Returns one line if no simulated host can have the recommended settings.
 pub fn add_to(answer: &mut Answer, outages: &Outages, own: Option<Retries>, jobs: usize) -> Result<(), String> {
     let Some(statement) = answer.statement else { return Ok(()) };
-    let safe = longest_safe(&statement, answer.current_row().setting.watchdog);
+    let safe = longest_safe(&statement, &answer.current_row().setting);
     if let Some(safe) = safe {
         lower_to(answer, outages, safe);
+    }
+    if answer.recommended.is_some_and(|seconds| seconds < IO_TIMEOUT_MIN) {
+        answer.recommend(Some(IO_TIMEOUT_MIN), outages);
     }
     let mut plan = Plan::empty(statement);
     let Some(trial) = Trial::of(answer, outages, own) else {
@@ -93,15 +107,16 @@ pub fn add_to(answer: &mut Answer, outages: &Outages, own: Option<Retries>, jobs
         plan.changes_watchdog = trial.watchdog_to_set.is_some();
         plan.needs_later_release =
             statement.site.profile == ProfileName::Sanlock385 && trial.advised.0.watchdog != f64::from(USUAL_WATCHDOG);
-        plan.needs_change = plan.changes_io_timeout
-            || plan.changes_watchdog
-            || !proof.necessary.is_empty()
-            || trial.today.1.can_reset_on_version_4(&trial.today.0);
+        plan.needs_change = plan.changes_io_timeout || plan.changes_watchdog || !proof.necessary.is_empty();
         plan.entries = settings::entries(&statement, &trial, &proof.necessary);
         plan.assumed = own.is_none().then_some(trial.today.1);
-        plan.caution = settings::caution(&statement, &trial);
-        plan.steps = steps::steps(&statement, &trial, plan.changes_io_timeout, plan.needs_change);
-        plan.limits = steps::limits(&statement, &trial, &proof);
+        let needs_downtime = plan.changes_io_timeout || plan.changes_watchdog || statement.is_on_nfs();
+        let (entries, is_needed) = (&plan.entries, plan.needs_change);
+        plan.steps = steps::Change { statement: &statement, trial: &trial, entries, is_needed, needs_downtime }.steps();
+        plan.rules = limits::rules(&statement, &trial, &proof);
+        plan.urgent_rules = plan.rules.len();
+        plan.rules.extend(limits::rules_of_operation(&statement, &trial));
+        plan.limits = limits::limits(&statement, &trial, &proof);
         if matches!(outages, Outages::ToSurvive { .. }) && answer.recommended >= Some(answer.current.seconds) {
             answer.why = price(&trial.today.0, &trial.advised.0);
         }
@@ -135,7 +150,8 @@ impl Plan {
             changes_io_timeout: false,
             changes_watchdog: false,
             needs_later_release: false,
-            caution: "",
+            rules: Vec::new(),
+            urgent_rules: 0,
             steps: Vec::new(),
             limits: Vec::new(),
             remedies: Vec::new(),
@@ -201,21 +217,15 @@ impl Plan {
         let mut text = paragraph(&format!("What to do. {}", self.introduction(has_steps)), "", "");
         text += &bullets(&self.settings());
         if has_steps {
-            text += if self.needs_change { "\nTake these steps, in this order:\n" } else { "\n" };
-            for (number, step) in (1..).zip(&self.steps) {
-                text += &labelled(&format!("{number}. "), step);
-            }
-            text.push('\n');
+            text += &format!("\n{BEFORE_RULES}\n{}\n{}", bullets(&self.rules), paragraph(BEFORE_STEPS, "", ""));
+            text.extend((1..).zip(&self.steps).map(|(number, step)| step.text(number)));
         }
-        // The steps for a mount of the user's own begin with its caution.
-        let is_in_steps = has_steps && self.needs_change && self.statement.is_on_nfs() && !self.statement.is_ovirt();
-        let mut cautions = if is_in_steps { Vec::new() } else { vec![self.caution.to_owned()] };
-        for limit in &self.limits {
-            if detail == Detail::Verbose || !limit.is_minor {
-                cautions.push(limit.text.clone());
-            }
+        let limits = self.limits.iter().filter(|limit| detail == Detail::Verbose || !limit.is_minor);
+        let rules = self.rules[..self.urgent_rules].iter().filter(|_| !has_steps);
+        let notes = rules.chain(limits.map(|limit| &limit.text)).cloned().collect::<Vec<_>>();
+        if !notes.is_empty() {
+            text += &format!("{}Also note:\n{}", if has_steps { "\n" } else { "" }, bullets(&notes));
         }
-        text += &format!("Also note:\n{}", bullets(&cautions));
         if detail == Detail::Verbose {
             for details in self.details() {
                 text += &format!("\n{}", paragraph(&details, "", ""));
@@ -253,7 +263,7 @@ impl Plan {
     fn details(&self) -> Vec<String> {
         let mut details = self.entries.iter().map(Entry::details).collect::<Vec<_>>();
         if self.statement.is_ovirt() {
-            details.push(steps::FIXED_IN_OVIRT.to_owned());
+            details.push(limits::FIXED_IN_OVIRT.to_owned());
         }
         details
     }
@@ -264,12 +274,14 @@ impl Plan {
             return html!("<p>{}</p><ul>{}</ul>", self.before_remedies(), items(&self.remedies));
         }
         html!(
-            "<p>{}</p><ul>{}</ul><p class=caution>{}</p><ol>{}</ol>\
+            "<p>{}</p><ul>{}</ul><p>{}</p><ul class=caution>{}</ul><p>{}</p><ol>{}</ol>\
              <details><summary>Where each setting counts</summary><ul class=small>{}</ul></details>",
             self.introduction(true),
             items(&self.settings()),
-            with_code(self.caution),
-            items(&self.steps),
+            BEFORE_RULES,
+            items(&self.rules),
+            BEFORE_STEPS,
+            self.steps.iter().map(Step::html).collect::<Html>(),
             items(&self.details())
         )
     }
@@ -286,7 +298,9 @@ impl Plan {
             "is_safe": self.is_safe(),
             "needs_later_release": self.needs_later_release,
             "settings": self.entries.iter().map(Entry::as_json).collect::<Vec<_>>(),
-            "steps": self.steps,
+            "steps": self.steps.iter().map(Step::as_paragraph).collect::<Vec<_>>(),
+            "procedure": self.steps,
+            "rules": self.rules,
             "would_help": self.remedies,
             "tests": self.proof,
         })

@@ -40,7 +40,7 @@ pub(crate) struct Proof {
     pub(crate) joins: u64,
     pub(crate) outages: u64,
     pub(crate) host_losses: u64,
-    /// The runs in which a host joins during the outage, and waits until all hosts list it. Zero if it need not wait.
+    /// The runs in which a host joins during the outage. If its release needs that, it waits until all hosts list it.
     pub(crate) joins_in_outage: u64,
     /// How many of these runs fail without that wait.
     pub(crate) failed_without_wait: usize,
@@ -72,14 +72,13 @@ impl Proof {
             return Ok(proof);
         }
 
+        let failure =
+            |waits| Runs::of(&trial.text_of_join_in_outage(waits), JOINS, jobs).map(|runs| runs.failure(Test::Join));
+        (proof.joins_in_outage, proof.failure) = (JOINS, failure(trial.is_exposed_to_newcomers())?);
+        if proof.failure.is_some() {
+            return Ok(proof);
+        }
         if trial.is_exposed_to_newcomers() {
-            let failure = |waits| {
-                Runs::of(&trial.text_of_join_in_outage(waits), JOINS, jobs).map(|runs| runs.failure(Test::Join))
-            };
-            (proof.joins_in_outage, proof.failure) = (JOINS, failure(true)?);
-            if proof.failure.is_some() {
-                return Ok(proof);
-            }
             proof.failed_without_wait = failure(false)?.map_or(0, |failure| failure.failed);
         }
 

@@ -21,6 +21,7 @@ const ENGINE_BOOT: f64 = 180.0;
 const USUAL_DOMAIN_FAILURE_MINUTES: f64 = 5.0;
 /// The shortest length of the outage that no setting survives, in seconds.
 const LONG_OUTAGE: f64 = 400.0;
+const CONTESTED_VOLUME: &str = "\n[[volume_group]]\n\n[[volume]]\non = \"A\"\nstandby = [\"B\"]\n";
 
 /// Today's and the recommended settings, and an outage that the latter survive.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -161,7 +162,7 @@ impl Trial {
              [workload]\nrejoin = \"100ms\"\n"
             .to_owned();
         if self.is_for_lvm {
-            rest += "\n[[volume_group]]\n\n[[volume]]\non = \"A\"\nstandby = [\"B\"]\n";
+            rest += CONTESTED_VOLUME;
         } else {
             rest += "processes = 0\n\n";
             for (host, at) in [("A", "2s"), ("B", "1ms")] {
@@ -183,10 +184,17 @@ impl Trial {
     pub(crate) fn text_of_join_in_outage(&self, waits: bool) -> String {
         let (first, last) = (self.first_fault() + self.spread(), self.first_fault() + 2.0 * self.spread());
         let duration = (last + 2.0 * self.spread() + self.seen() + self.failover()).ceil();
+        let clients = if self.is_for_lvm {
+            CONTESTED_VOLUME.to_owned()
+        } else {
+            format!(
+                "processes = 1\nhold = \"{duration}s\"\nidle = \"0s..1s\"\nzero_hold_one_in = 0\n\
+                 waits_until_listed = {waits}\n"
+            )
+        };
         let rest = format!(
             "[[host]]\nstarts = \"0s\"\n\n[[host]]\nstarts = \"{first}s..{last}s\"\n\n\
-             [workload]\nprocesses = 1\nhold = \"{duration}s\"\nidle = \"0s..1s\"\nzero_hold_one_in = 0\n\
-             inquire = \"0s\"\nwaits_until_listed = {waits}\n\n\
+             [workload]\ninquire = \"0s\"\n{clients}\n\
              [[event]]\nafter = \"join\"\nof = \"B\"\nat = \"0s\"\nhost = \"A\"\ndo = \"cut\"\nlasts = \"{}s\"\n",
             self.seconds
         );

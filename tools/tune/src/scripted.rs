@@ -5,9 +5,12 @@
 
 use crate::evidence::Outage;
 use crate::formulas::Setting;
+use crate::wait::{Knob, Wait, fitting_mount, longest};
 use model::lvm::LvmVerb;
-use scenarios::moments::{self, is_outage};
-use scenarios::{Command, LvmOrder, RandomStream, Range, Scenario, ScriptedEvent};
+use scenarios::moments::{self, is_outage, time_to_repair};
+use scenarios::{
+    Command, LvmOrder, ProfileName, RandomStream, Range, Scenario, ScriptedEvent, StorageKind, StoragePlan,
+};
 
 /// One second, in the microseconds of a scenario.
 const SECOND: u64 = 1_000_000;
@@ -34,6 +37,41 @@ pub fn setting(scenario: &Scenario) -> Setting {
     Setting { watchdog: watchdog.map_or(usual.watchdog, |seconds| seconds as f64), ..usual }
 }
 
+/// Returns the waits that `tune` recommends with the timeouts of a scenario, as `--set` takes them. Leaves out a storage
+/// that waits for ever, and all if nothing writes.
+pub fn fitting_waits(scenario: &Scenario) -> Vec<String> {
+    let (setting, has_writers) = (setting(scenario), !scenario.vms.is_empty() || !scenario.lvm.is_empty());
+    let has = |kind| has_writers && scenario.storages.iter().any(|storage| storage.kind == kind);
+    let waits = [
+        (StorageKind::Multipath, Wait::of_multipath(&setting)),
+        (StorageKind::Nfs, Wait::Nfs(fitting_mount(&setting))),
+    ];
+    let choices = waits.into_iter().filter(|(kind, _)| has(*kind)).flat_map(|(_, wait)| wait.choices());
+    choices.filter(|(knob, _)| *knob != Knob::Soft).map(|(_, text)| text).collect()
+}
+
+/// Says what the timeouts of a scenario can do in another failure than its own, as a clause. `None`: nothing known.
+pub fn hazard(scenario: &Scenario, profile: ProfileName) -> Option<&'static str> {
+    let setting = setting(scenario);
+    let has_waiting_clients = scenario.lockspaces.len() > scenario.lvm.groups.len();
+    if profile == ProfileName::Sanlock51 && has_waiting_clients && setting.io_timeout > setting.longest_for_newcomers()
+    {
+        return Some("a host that joins can take the lease of a healthy host");
+    }
+    if crate::advice::watchdog_warning(setting.watchdog).is_some() {
+        return Some("the watchdog can reset a healthy host");
+    }
+    // Without a kill command, or without a watchdog, the wait does not decide about the reset of a host with volumes.
+    let must_end_in_time = !scenario.vms.is_empty()
+        || scenario.lvm.groups.iter().any(|group| group.kill_command.is_some() && group.has_watchdog);
+    let is_long = |it: &StoragePlan| it.kind == StorageKind::Hard || longest(it.gives_up) > setting.longest_queue();
+    // The further storages of an incident without LVM only end its VMs at their logged times.
+    let has_stand_ins = scenario.incident.is_some() && scenario.lvm.groups.is_empty();
+    let mut real = scenario.storages.iter().take(if has_stand_ins { 1 } else { usize::MAX });
+    (must_end_in_time && real.any(is_long))
+        .then_some("I/O waits so long that a long outage can reset hosts, or leave a late write")
+}
+
 /// Returns the outages for which an io_timeout is recommended: those that `[incident]` has from the logs, and those of
 /// the script that are longer than all of these.
 pub fn outages(scenario: &Scenario) -> Vec<Outage> {
@@ -49,28 +87,6 @@ pub fn outages(scenario: &Scenario) -> Vec<Outage> {
     let is_new = |(lasts, ended): &(Range, bool)| logged.iter().all(|known| *ended && lasts.low > known.lasts.high);
     let all = logged.iter().map(|known| (known.lasts, known.ended)).chain(scripted.filter(is_new));
     all.map(|(lasts, ended)| outage(lasts, ended)).collect()
-}
-
-/// Returns the time from a cut to the next event that restores the paths of its host. `None`: no event with the same
-/// anchor does.
-fn time_to_repair(scenario: &Scenario, cut: &ScriptedEvent) -> Option<Range> {
-    let repairs = scenario.script.iter().filter(|event| {
-        let is_of_host = event.host.is_none() || event.host == cut.host;
-        event.command == Command::Mend && is_of_host && event.anchor == cut.anchor && event.at.low >= cut.at.low
-    });
-    let at = repairs.map(|event| event.at).min_by_key(|at| at.low)?;
-    Some(Range::new(at.low.saturating_sub(cut.at.high), at.high - cut.at.low))
-}
-
-/// Gives each outage of the script this length, in microseconds, in place of its own end and of what the logs say.
-pub fn set_length(scenario: &mut Scenario, lasts: Range) {
-    let is_cut = scenario.script.iter().map(|event| is_outage(scenario, event)).collect::<Vec<_>>();
-    for (event, _) in scenario.script.iter_mut().zip(is_cut).filter(|(_, is_cut)| *is_cut) {
-        event.lasts = Some(lasts);
-    }
-    scenario.script.retain(|event| event.command != Command::Mend);
-    scenario.logged_outages.clear();
-    lengthen(scenario, lasts.high);
 }
 
 /// Makes each run longer by so many microseconds.

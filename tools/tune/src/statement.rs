@@ -3,6 +3,7 @@
 
 use crate::formulas::Setting;
 use crate::wait::{Wait, fitting_mount, longest};
+pub use inputs::exports::ENGINE;
 use scenarios::{Mount, Product, Site, Transport};
 
 /// The user's cluster.
@@ -79,6 +80,3 @@ impl Statement {
         )
     }
 }
-
-/// The name of the manager's VM.
-pub const ENGINE: &str = "HostedEngine";

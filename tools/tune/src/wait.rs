@@ -6,8 +6,8 @@ use crate::formulas::{POLLING_INTERVAL, Setting};
 use crate::multipath::Retries;
 use scenarios::{Mount, Range};
 
-/// NFS 4.2 fails no I/O before so many seconds, the server's lease time. With a wait at least as long, it behaves as
-/// NFS 3.
+/// NFS 4.2 keeps the connection to an unreachable server for so many seconds, its lease time. With a wait at least as
+/// long, it then fails an I/O when NFS 3 does.
 const VERSION_4_WAIT: f64 = 90.0;
 /// A mount gives up so many seconds before the earliest reset, which leaves the VM time to end.
 const MARGIN: f64 = 10.0;
@@ -49,12 +49,6 @@ impl Wait {
             Wait::Multipath(retries) => retries.queues_for(),
             Wait::Nfs(mount) => mount.fails_after().map_or(f64::INFINITY, |after| after.low as f64 / 1e6),
         }
-    }
-
-    /// Whether this is a soft mount that waits until the watchdog can fire, if it has NFS 4.2.
-    pub(crate) fn can_reset_on_version_4(self, setting: &Setting) -> bool {
-        let Wait::Nfs(mount) = self else { return false };
-        mount.with_version_4().first_failure().is_some_and(|micros| micros as f64 / 1e6 > setting.longest_queue())
     }
 
     /// Returns each setting as `--set` takes it. Two waits of one kind have them in the same order.

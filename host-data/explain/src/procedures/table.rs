@@ -111,6 +111,9 @@ pub static ADOPT_BY_COMMAND: Procedure = Procedure {
     },
 };
 
+/// Where [`KILL_COMMAND`] puts its script.
+pub const KILL_SCRIPT: &str = "/usr/local/sbin/kill-vg";
+
 /// Sets `lvmlockctl_kill_command`.
 pub static KILL_COMMAND: Procedure = Procedure {
     name: "kill-command",
@@ -124,7 +127,6 @@ pub static KILL_COMMAND: Procedure = Procedure {
     concerns_all_groups: false,
     scenario: Some("lvm-storage-lost-kill-command"),
     steps: |_| {
-        const SCRIPT: &str = "/usr/local/sbin/kill-vg";
         const SETTING: &str = "global/lvmlockctl_kill_command";
         let content = format!(
             "#!/bin/sh\nvolumes=\"{}\"\ndmsetup wipe_table --force -S \"$volumes\" || exit 1\n\
@@ -133,9 +135,9 @@ pub static KILL_COMMAND: Procedure = Procedure {
         );
         vec![
             check("no kill command is set yet", format!("! lvm config {SETTING}")),
-            Step::Install { path: SCRIPT, content },
-            run(format!("chmod +x {SCRIPT}")),
-            run(format!("echo '{SETTING}=\"{SCRIPT}\"' >> /etc/lvm/lvm.conf")),
+            Step::Install { path: KILL_SCRIPT, content },
+            run(format!("chmod +x {KILL_SCRIPT}")),
+            run(format!("echo '{SETTING}=\"{KILL_SCRIPT}\"' >> /etc/lvm/lvm.conf")),
             check("LVM reads the setting", format!("lvm config {SETTING}")),
         ]
     },
@@ -335,7 +337,7 @@ fn no_orphan(names: &Names) -> Step {
 }
 
 /// Returns a command that fails if sanlock's status has a line with this pattern, or if sanlock does not answer.
-fn sanlock_lacks(pattern: &str) -> String {
+pub fn sanlock_lacks(pattern: &str) -> String {
     format!("s=$(sanlock client status) && ! echo \"$s\" | grep '{pattern}'")
 }
 
@@ -350,6 +352,15 @@ fn start_with_key(names: &Names) -> Step {
 fn stop_group(names: &Names) -> Vec<Step> {
     let change = |option| run(format!("vgchange {option} {}", names.group));
     vec![Step::EndUsers, change("--activate n"), no_active_volume(names), change("--lockstop")]
+}
+
+/// Returns a command that restarts wdmd and sanlock, and fails instead if sanlock has a lockspace.
+pub fn restart_if_idle(has_lvmlockd: bool) -> String {
+    let lvmlockd = if has_lvmlockd { " lvmlockd" } else { "" };
+    format!(
+        "{} && systemctl stop{lvmlockd} sanlock wdmd && systemctl start wdmd sanlock{lvmlockd}",
+        sanlock_lacks("^s ")
+    )
 }
 
 fn restart_services() -> Vec<Step> {

@@ -1,9 +1,9 @@
 //! The table of settings. The manual names the versions of the sources that were read.
 
-use super::Setting;
+use super::{Home, Output, Setting};
 
 /// All settings, in the order of the manual.
-pub static ALL: [&Setting; 22] = [
+pub static ALL: [&Setting; 23] = [
     &VDSM_IO_TIMEOUT,
     &VDSM_WATCHDOG_INTERVAL,
     &HOSTED_ENGINE_IO_TIMEOUT,
@@ -17,6 +17,7 @@ pub static ALL: [&Setting; 22] = [
     &NFS_TIMEO,
     &NFS_RETRANS,
     &NFS_SOFT,
+    &NFS_VERSION,
     &NO_PATH_RETRY,
     &BOOT_DISK_RETRY,
     &POLLING_INTERVAL,
@@ -39,6 +40,8 @@ pub static VDSM_IO_TIMEOUT: Setting = Setting {
     program: "oVirt",
     place: "[sanlock] in a file in vdsm.conf.d",
     before_value: "io_timeout = ",
+    home: Home::Vdsm("sanlock"),
+    output: Some(Output::Status("io_timeout")),
     means: "This sets the io_timeout of all storage domains of a host, and so of the leases of all VMs; 10 by default.",
     set_in: "It is set in the section `[sanlock]` of a file `/etc/vdsm/vdsm.conf.d/*.conf`, from vdsm 4.40.39. \
         oVirt's Reinstall replaces vdsm.conf itself. A new host needs the file before it is added.",
@@ -57,6 +60,8 @@ pub static VDSM_WATCHDOG_INTERVAL: Setting = Setting {
     program: "oVirt",
     place: "[spm] in a file in vdsm.conf.d",
     before_value: "watchdog_interval = ",
+    home: Home::Vdsm("spm"),
+    output: None,
     means: "This sets how often the pool manager asks sanlock whether it still has its lease; 20 s by default. vdsm \
         recommends twice the io_timeout. The question needs no I/O, so no value costs a lease.",
     set_in: "It is set in the section `[spm]` of a file `/etc/vdsm/vdsm.conf.d/*.conf`, and may have decimals.",
@@ -74,6 +79,8 @@ pub static HOSTED_ENGINE_IO_TIMEOUT: Setting = Setting {
     program: "sanlock",
     place: "sanlock.conf; sanlock after 3.8.5",
     before_value: "io_timeout = ",
+    home: Home::Line("/etc/sanlock/sanlock.conf"),
+    output: Some(Output::Status("io_timeout")),
     means: "This sets the io_timeout of the lockspace `hosted-engine`; 10 by default. That lockspace has only the \
         host ids of the agents. Its loss ends no VM, so it can stay as it is.",
     set_in: "The broker passes none, so sanlock's own counts: `io_timeout` in `/etc/sanlock/sanlock.conf`.",
@@ -91,6 +98,8 @@ pub static LIBVIRT_IO_TIMEOUT: Setting = Setting {
     program: "libvirt",
     place: "qemu-sanlock.conf, with auto_disk_leases",
     before_value: "io_timeout = ",
+    home: Home::Line("/etc/libvirt/qemu-sanlock.conf"),
+    output: Some(Output::Status("io_timeout")),
     means: "This sets the io_timeout of libvirt's own lockspace, `__LIBVIRT__DISKS__`; by default sanlock's own.",
     set_in: "It is set in `/etc/libvirt/qemu-sanlock.conf`.",
     overridden_by: "Without `auto_disk_leases = 1`, libvirt ignores it. It never counts for a `<lease>` element.",
@@ -108,6 +117,8 @@ pub static LIBVIRT_AUTO_DISK_LEASES: Setting = Setting {
     program: "libvirt",
     place: "qemu-sanlock.conf",
     before_value: "auto_disk_leases = ",
+    home: Home::Line("/etc/libvirt/qemu-sanlock.conf"),
+    output: None,
     means: "This sets whether libvirt joins a lockspace of its own, and takes a lease there for each disk; off by \
         default.",
     set_in: "It is set in `/etc/libvirt/qemu-sanlock.conf`, together with a `host_id`.",
@@ -125,6 +136,8 @@ pub static ADD_LOCKSPACE_IO_TIMEOUT: Setting = Setting {
     program: "sanlock",
     place: "sanlock client, for <lease> elements",
     before_value: "add_lockspace -o ",
+    home: Home::Other("join with `sanlock client {}`"),
+    output: Some(Output::Status("io_timeout")),
     means: "This sets the io_timeout of a lockspace that you join yourself, as for libvirt's `<lease>` elements.",
     set_in: "It is the option `-o` of `sanlock client add_lockspace`, in the script or unit that joins.",
     overridden_by: "Without it, sanlock's own counts: 10, or after 3.8.5 the `io_timeout` of sanlock.conf.",
@@ -141,6 +154,8 @@ pub static LVMLOCKD_IO_TIMEOUT: Setting = Setting {
     program: "lvmlockd",
     place: "option of lvmlockd",
     before_value: "--sanlock-timeout ",
+    home: Home::Other("start lvmlockd with `{}`"),
+    output: Some(Output::Status("io_timeout")),
     means: "This sets the io_timeout of all shared volume groups of a host; by default sanlock's own.",
     set_in: "It is the option `--sanlock-timeout` of lvmlockd, in a drop-in of its unit.",
     overridden_by: "A later drop-in with its own `ExecStart` overrides it. lvm.conf has no such setting.",
@@ -157,6 +172,8 @@ pub static OVIRT_TIMEO: Setting = Setting {
     program: "oVirt",
     place: "the domain's Custom Connection Parameters",
     before_value: "Timeout ",
+    home: Home::Other("set {} in each domain's Custom Connection Parameters"),
+    output: Some(Output::Mounts("timeo=")),
     means: "This sets NFS's `timeo` for a storage domain of oVirt, in tenths of a second; 100 by default.",
     set_in: "It is the field Timeout in the domain's Custom Connection Parameters, with the domain in maintenance. \
         oVirt's engine refuses `timeo` as a mount option.",
@@ -173,6 +190,8 @@ pub static OVIRT_RETRANS: Setting = Setting {
     key: "retrans",
     synonyms: &["Retransmissions"],
     before_value: "Retransmissions ",
+    home: Home::Other("set {} in the same place"),
+    output: Some(Output::Mounts("retrans=")),
     means: "This sets NFS's `retrans` for a storage domain of oVirt; 3 by default. vdsm mounts `soft`.",
     set_in: "It is the field Retransmissions in the domain's Custom Connection Parameters, with the domain in \
         maintenance. oVirt's engine refuses `retrans` as a mount option.",
@@ -188,11 +207,13 @@ pub static HOSTED_ENGINE_MOUNT_OPTIONS: Setting = Setting {
     program: "oVirt",
     place: "hosted-engine.conf",
     before_value: "mnt_options=",
+    home: Home::Options("/etc/ovirt-hosted-engine/hosted-engine.conf"),
+    output: Some(Output::Mounts("")),
     means: "This sets the mount options of the hosted engine's domain. vdsm appends them to its own, so here \
         `timeo` and `retrans` count.",
     set_in: "It is set in `/etc/ovirt-hosted-engine/hosted-engine.conf` of each host that has an agent.",
     overridden_by: "A host without an agent mounts the domain with the values of oVirt's engine. A host that is \
-        deployed again gets the copy on the shared storage.",
+        deployed again gets the file of a running host.",
     takes_effect: "It counts when the agent next mounts the domain, as after a reboot.",
     shown_by: IN_MOUNTS,
     source: "ovirt-hosted-engine-ha, `lib/storage_server.py`; vdsm, `NFSConnection`.",
@@ -206,6 +227,8 @@ pub static NFS_TIMEO: Setting = Setting {
     program: "NFS",
     place: "mount option, in 0.1 s",
     before_value: "timeo=",
+    home: Home::Other("mount with `{}`"),
+    output: Some(Output::Mounts("timeo=")),
     means: "This sets how long NFS waits for an answer, in tenths of a second; 600 by default. It should be no \
         shorter than the io_timeout.",
     set_in: "It is a mount option, in `/etc/fstab` or a mount unit. With oVirt it is set elsewhere.",
@@ -222,8 +245,9 @@ pub static NFS_RETRANS: Setting = Setting {
     key: "retrans",
     place: "mount option",
     before_value: "retrans=",
+    output: Some(Output::Mounts("retrans=")),
     means: "This sets how often NFS waits again; 2 by default. A `soft` mount can fail an I/O after `timeo` × \
-        (`retrans` + 1). NFS 4 waits for a multiple of that, and at least for the server's lease time, such as 90 s.",
+        (`retrans` + 1). NFS 4 waits as long again each time that it still has its connection.",
     ..NFS_TIMEO
 };
 
@@ -231,8 +255,39 @@ pub static NFS_RETRANS: Setting = Setting {
 pub const SOFT_RISK: &str = "nfs(5) warns that `soft` can corrupt data silently. Use it only if the mount holds \
     nothing but leases and VM disks with `cache='none'` and `error_policy='stop'`.";
 
-/// The file for vdsm's settings. oVirt's Reinstall replaces vdsm.conf, and leaves this one alone.
-pub const VDSM_FILE: &str = "/etc/vdsm/vdsm.conf.d/99-local.conf";
+/// The warning that must accompany each advice to change the io_timeout.
+pub const ALL_TOGETHER: &str = "Never change the io_timeout host by host, or two hosts can own one lease.";
+
+/// What to do about a storage that one of the hosts serves.
+pub const SERVED_BY_HOST: &str = "No timeout lets a VM fail over while its storage is gone. Move the disks and leases \
+    of such VMs, and first those of a hosted engine, to a filer or to replicated storage.";
+
+/// The price of NFS 4, as measured on emulated hosts.
+pub const NFS_4_RESETS: &str = "With NFS 4, an outage that outlasts the leases can reset the host, also with `soft`: a \
+    VM cannot end before the server answers.";
+
+/// The price of `hard` with NFS 3, as measured on emulated hosts.
+pub const HARD_RISK: &str = "With `hard`, a long outage resets the host if a disk has `io='native'`.";
+
+/// The price of NFS 3, as measured on emulated hosts.
+pub const NFS_3_LATE_WRITES: &str = "With NFS 3, the last write of a killed VM can land when the outage ends, also with \
+    `soft`. So if that VM runs elsewhere by then, power its old host off before you repair the path.";
+
+/// The version of NFS.
+pub static NFS_VERSION: Setting = Setting {
+    name: "nfs-version",
+    key: "vers",
+    synonyms: &["nfsvers"],
+    place: "mount option",
+    before_value: "vers=",
+    output: Some(Output::Mounts("vers=")),
+    means: "This sets the version of NFS; by default the newest that the server has. With NFS 4, a VM cannot end \
+        before the server answers, so a long outage can reset the host. Its server also adds a grace period to a \
+        restart. With NFS 3 and `soft` the host stays up, but a write that has failed can still land.",
+    set_in: "It is a mount option. With oVirt, it is the field NFS Version of the domain.",
+    source: "nfs(5). It was tried on emulated hosts.",
+    ..NFS_TIMEO
+};
 
 /// Whether NFS ever gives up.
 pub static NFS_SOFT: Setting = Setting {
@@ -241,8 +296,9 @@ pub static NFS_SOFT: Setting = Setting {
     synonyms: &["hard"],
     place: "mount option",
     before_value: "",
+    output: Some(Output::Mounts("")),
     means: "A `soft` mount fails an I/O in the end, and a `hard` one waits for ever. Linux's default is `hard`, and \
-        vdsm's is `soft`. A VM that waits for its I/O may not end in time, and the watchdog then resets the host. \
+        vdsm's is `soft`. With `hard`, a long outage resets the host if a disk has `io='native'`. \
         But nfs(5) warns that `soft` can corrupt data silently, so each disk there needs `cache='none'` and \
         `error_policy='stop'`. NFS 4 fails no I/O while the server keeps its connection.",
     set_in: "It is a mount option, in `/etc/fstab` or a mount unit. With oVirt, it is an additional mount option of \
@@ -259,6 +315,8 @@ pub static NO_PATH_RETRY: Setting = Setting {
     program: "multipath",
     place: "section overrides",
     before_value: "no_path_retry ",
+    home: Home::Multipath("overrides"),
+    output: Some(Output::Multipath),
     means: "This sets for how many checks of the paths multipath queues I/O while all paths are down.",
     set_in: "It is set in the section `overrides`, in a file `/etc/multipath/conf.d/*.conf`.",
     overridden_by: "A map's own value in `multipaths` overrides it. It overrides `devices`, multipath's built-in \
@@ -273,6 +331,8 @@ pub static BOOT_DISK_RETRY: Setting = Setting {
     name: "boot-disk-no-path-retry",
     synonyms: &["boot disk", "boot from SAN"],
     place: "section multipaths, for a boot disk",
+    home: Home::Other("if hosts boot from the SAN, give that boot disk `{}` under multipaths"),
+    output: None,
     means: "A host that boots from the SAN must queue the I/O of its own disk for ever, or an outage breaks its \
         root file system. No lease or disk of a VM may be on that disk.",
     set_in: "It is `no_path_retry queue` with the disk's `wwid`, in the section `multipaths`. With oVirt, also list \
@@ -290,6 +350,7 @@ pub static POLLING_INTERVAL: Setting = Setting {
     key: "polling_interval",
     place: "section defaults",
     before_value: "polling_interval ",
+    home: Home::Multipath("defaults"),
     means: "This sets the seconds between two checks of a failed path; 5 by default. I/O is queued for \
         `no_path_retry` times as long.",
     set_in: "It is set in the section `defaults`, in a file `/etc/multipath/conf.d/*.conf`.",
@@ -306,8 +367,10 @@ pub static ISCSI_RECOVERY: Setting = Setting {
     program: "iSCSI",
     place: "section defaults",
     before_value: "fast_io_fail_tmo ",
+    home: Home::Multipath("defaults"),
+    output: Some(Output::Multipath),
     means: "This sets how long iSCSI holds I/O back for a lost session, before the path fails and multipath begins \
-        to count. leaselab advises no value, and counts with a few seconds, as vdsm's 5.",
+        to count. leaselab counts with 5, the value of vdsm and multipath's default.",
     set_in: "It is `fast_io_fail_tmo` in multipath's section `defaults`.",
     overridden_by: "It overrides `replacement_timeout` of iscsid.conf, which is 120 s, and counts without multipath.",
     takes_effect: "It counts when multipathd sets up or reloads the map.",
@@ -323,6 +386,8 @@ pub static ENGINE_VDS_TIMEOUT: Setting = Setting {
     program: "oVirt",
     place: "engine-config of oVirt's engine",
     before_value: "vdsTimeout=",
+    home: Home::Engine,
+    output: Some(Output::Engine),
     means: "This sets how many seconds oVirt's engine waits for an answer from vdsm on a host; 180 by default. With \
         a longer io_timeout, it may have to be longer, too. leaselab has not tested that, and advises no value.",
     set_in: "It is set with `engine-config -s` on the machine of oVirt's engine.",
@@ -351,6 +416,8 @@ pub static WATCHDOG_TIMEOUT: Setting = Setting {
     program: "sanlock",
     place: "sanlock.conf; sanlock after 3.8.5",
     before_value: "watchdog_fire_timeout = ",
+    home: Home::Line("/etc/sanlock/sanlock.conf"),
+    output: Some(Output::Status("watchdog_fire_timeout")),
     means: "This sets how many seconds the watchdog waits before it resets a host; 60 by default. All hosts need \
         the same value, or one can take a lease that another still uses. The watchdog device must support the value.",
     set_in: "It is set in `/etc/sanlock/sanlock.conf`.",
@@ -365,6 +432,7 @@ pub static KILL_GRACE: Setting = Setting {
     name: "kill-grace-seconds",
     key: "kill_grace_seconds",
     before_value: "kill_grace_seconds = ",
+    output: Some(Output::Status("kill_grace_seconds")),
     means: "This sets how many seconds a process gets to end after its host has lost its leases; 40 by default. \
         Then sanlock kills it. That must happen before the watchdog resets the host.",
     overridden_by: "The daemon's option `-g` overrides it. sanlock up to 3.8.5 reads only that option.",
@@ -379,6 +447,8 @@ pub static LVM_KILL_COMMAND: Setting = Setting {
     program: "LVM",
     place: "section global of LVM's configuration",
     before_value: "lvmlockctl_kill_command=",
+    home: Home::Other("set `{}` in lvm.conf, unless it has a kill command"),
+    output: None,
     means: "This names a program that makes the volumes of a group unwritable when the host has lost the group's \
         locks. By default there is none, and the watchdog then resets the host unless an operator is quick enough.",
     set_in: "It is set in the section `global` of LVM's configuration: `leaselab explain kill-command` has the steps.",

@@ -6,7 +6,7 @@ use super::{Answers, Seen, Status, Unfamiliar};
 use crate::claims::Witness;
 use crate::head::{Line, bare, plain_spaces};
 use crate::lvm::Lvm;
-use crate::machines::Definitions;
+use crate::machines::{Definitions, VmLease, without_comments};
 use crate::message::Message;
 use crate::moment::Calendar;
 use crate::read::{Document, Extent, read};
@@ -37,6 +37,8 @@ pub struct Outputs {
     pub running: BTreeSet<String>,
     /// The machines that `virsh dumpxml` defines, each with whether it has a `<lease>`.
     pub defined: BTreeMap<String, bool>,
+    /// The `<lease>` elements that stand outside the definition of a machine.
+    pub loose_leases: Vec<VmLease>,
     /// The lines of logs between the outputs.
     pub log: String,
     /// What was not known in the lines that were read.
@@ -56,7 +58,7 @@ impl Outputs {
         // The lines for the reader of sanlock's answers. The others are left empty, so that the numbers stay.
         let mut rest = String::new();
         let (mut in_list, mut is_whole_machine) = (false, false);
-        for raw in source.read_text()?.lines() {
+        for raw in without_comments(&source.read_text()?).lines() {
             let line = bare(raw);
             let line = plain_spaces(&line);
             if Definitions::is_xml(&line) {
@@ -69,6 +71,8 @@ impl Outputs {
                     if !leases.is_empty() || line.contains("</domain>") {
                         *all.defined.entry(name.to_owned()).or_default() |= !leases.is_empty();
                     }
+                } else {
+                    all.loose_leases.extend(leases);
                 }
             }
             let is_taken = match &*line {
@@ -140,7 +144,13 @@ impl Outputs {
         let no_agents = self.hosted.agents.is_empty() && !self.hosted.global_maintenance;
         // A line of a log may look like a row of `lvs` or `vgs`.
         let no_lvm = self.lvm.is_empty() || !self.lvm.has_table && self.extent.read * 2 < self.extent.lines;
-        no_answers && no_agents && no_lvm && self.dates.is_empty() && !self.has_list && self.defined.is_empty()
+        no_answers
+            && no_agents
+            && no_lvm
+            && self.dates.is_empty()
+            && !self.has_list
+            && self.defined.is_empty()
+            && self.loose_leases.is_empty()
     }
 
     /// Keeps a line of a log. Returns true.

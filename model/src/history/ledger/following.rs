@@ -173,7 +173,8 @@ impl Ledger {
                 let profile = &facts.setup.hosts[usize::from(host.0)].config.profile;
                 let is_seen_late = self.asks_on_registered && profile.client_gone == ClientGone::HungUp;
                 let host = self.host_mut(*host);
-                if is_seen_late {
+                // A stalled main loop reads the requests of a process before it learns of its end.
+                if is_seen_late || host.daemon && !host.main_runs() {
                     host.note_unheard_grants(*process, facts);
                 }
                 host.stalls.retain(|(part, _)| *part != Part::Process(*process));

@@ -2,7 +2,7 @@
 
 use crate::account::Place;
 use lease_core::Refusal;
-use lease_core::api::{DiskId, EngineEvent, Mode, Request, TakeoverReason, Task};
+use lease_core::api::{DiskId, EngineEvent, LsId, Mode, Request, TakeoverReason, Task};
 use lease_core::format::{HostBlock, Leader, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Mbal};
 use model::setup::{Area, Host, ResourceIx, Setup};
@@ -12,6 +12,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The most writes, and the most grants, that are kept of one lease. A version takes five writes if no host competes.
 const KEPT: usize = 512;
+/// So many renewals of each host are kept. Another host has seen the oldest of them, unless it has a fault itself.
+const RENEWALS: usize = 3;
 /// A record lies within so many bytes at the beginning of its sector.
 const RECORD_BYTES: u64 = 512;
 
@@ -104,6 +106,8 @@ pub(super) struct Write {
     pub(super) stored: Option<Stored>,
     /// What was in the sector when the write landed. `None`: it has not landed, or the sector was never written.
     pub(super) replaced: Option<Stored>,
+    /// For a write into the block of another host: the longest pause among that host's last renewals.
+    pub(super) silence: Option<(Instant, Instant)>,
 }
 
 impl Write {
@@ -221,6 +225,7 @@ pub(in crate::account) struct BallotLog {
     answered: BTreeSet<(Host, ResourceIx)>,
     /// The version for which each host began its last ballot, and why it took the lease for available.
     reasons: BTreeMap<Host, (Lver, TakeoverReason)>,
+    renewals: BTreeMap<(Host, LsId), VecDeque<Instant>>,
 }
 
 impl BallotLog {
@@ -282,6 +287,11 @@ impl BallotLog {
             Event::Engine { host, event: EngineEvent::Run { because, lver, .. } } => {
                 self.reasons.insert(host, (lver, because));
             }
+            Event::Engine { host, event: EngineEvent::Renewed { lockspace, .. } } => {
+                let times = self.renewals.entry((host, lockspace)).or_default();
+                times.push_front(now.at);
+                times.truncate(RENEWALS);
+            }
             Event::UseBegins { host, resource, lver, mode, .. }
             | Event::UseChanges { host, resource, lver, mode, .. } => {
                 let grants = &mut self.leases.entry(resource).or_default().grants;
@@ -301,10 +311,21 @@ impl BallotLog {
         }
     }
 
+    fn longest_silence(&self, host: Host, now: Instant) -> Option<(Instant, Instant)> {
+        let own = self.renewals.iter().filter(|((it, _), _)| *it == host);
+        let pauses =
+            own.flat_map(|(_, times)| times.iter().copied().zip([now].into_iter().chain(times.iter().copied())));
+        pauses.max_by_key(|(from, to)| to.micros_since(*from))
+    }
+
     fn add_write(&mut self, lease: ResourceIx, host: Host, sector: Sector, bytes: &[u8], now: Moment) {
         let content = decode(sector, bytes);
         let asked = self.asked.get(&(host, lease)).copied().unwrap_or(now);
-        let mut write = Write { host, sector, content, issued: now, asked, reason: None, stored: None, replaced: None };
+        let mut voters = self.leases.get(&lease).into_iter().flat_map(|log| &log.ids);
+        let other = voters.find(|(voter, id)| **voter != host && sector == Sector::Block(**id));
+        let silence = other.and_then(|(other, _)| self.longest_silence(*other, now.at));
+        let mut write =
+            Write { host, sector, content, issued: now, asked, reason: None, stored: None, replaced: None, silence };
         if let (Some((version, _)), Some((begun, reason))) = (write.commit(), self.reasons.get(&host))
             && version == *begun
         {

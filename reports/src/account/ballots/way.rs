@@ -8,6 +8,13 @@ use crate::account::observer::RunRecord;
 use crate::account::{OddIo, Oddity, SECOND, State};
 use model::Instant;
 
+/// Returns when the outage or the stall of a fault has ended, or else the moment of the fault.
+fn end_of(fault: &Fact, record: &RunRecord) -> Instant {
+    let own = record.spans.iter().filter(|span| (Some(span.host), span.from) == (fault.host, fault.at));
+    let lasting = own.filter(|span| matches!(span.state, State::NoStorage | State::Stalled));
+    lasting.map(|span| span.to).max().unwrap_or(fault.at)
+}
+
 impl Failure<'_> {
     /// Returns the writes that the steps tell.
     fn told_writes(&self) -> impl Iterator<Item = &Write> {
@@ -32,6 +39,7 @@ impl Failure<'_> {
                 Oddity::Late => !is_told_as_late,
                 Oddity::Failed => true,
             }));
+            on_way.extend(self.first_failed_renewal(write, record));
             // A host gives up, or falls behind, because of an earlier I/O. A write that is itself late needs no such reason.
             let is_loss = self.losses.iter().any(|(other, loss)| *other == write && *loss != Loss::Record);
             if !(is_loss && write.is_overtaken()) {
@@ -41,6 +49,17 @@ impl Failure<'_> {
         on_way.sort_by_key(|io| io.issued);
         on_way.dedup();
         on_way.into_iter().map(|io| io.step(self.names(), self.purpose(io))).collect()
+    }
+
+    /// Returns the I/O with which the host fell silent whose mark `write` erases. `None`: a fault of a host explains that.
+    fn first_failed_renewal<'a>(&self, write: &Write, record: &'a RunRecord) -> Option<&'a OddIo> {
+        let (from, to) =
+            write.silence.filter(|_| !record.facts.iter().any(|it| self.has_made_look_dead(it, write, record)))?;
+        let is_of_sharer =
+            |io: &&OddIo| self.id_of(io.host).map(Sector::Block) == Some(write.sector) && io.lease.is_none();
+        let mut failed = record.odd_ios.iter().filter(is_of_sharer).filter(|io| (from..to).contains(&io.from()));
+        // One failure alone makes no host look dead.
+        failed.next().filter(|_| failed.next().is_some())
     }
 
     /// Names a write by what it says. `None`: the I/O is a read.
@@ -63,23 +82,30 @@ impl Failure<'_> {
     /// before a rejoin that matters. A fault is no bystander either if it has made a sharer look dead.
     pub(in crate::account) fn is_bystander(&self, fact: &Fact, record: &RunRecord) -> bool {
         let Some(host) = fact.host.filter(|_| fact.role == Role::Fault) else { return false };
-        let lasting = record.spans.iter().filter(|span| (span.host, span.from) == (host, fact.at));
-        let lasting = lasting.filter(|span| matches!(span.state, State::NoStorage | State::Stalled));
-        let ended = lasting.map(|span| span.to).max().unwrap_or(fact.at);
+        let ended = end_of(fact, record);
         let has_hit = |write: &Write| {
             write.host == host && ended >= write.asked.at && write.landed().is_none_or(|landed| fact.at <= landed.at)
         };
-        let has_lost_leases = record
-            .facts
-            .iter()
-            .any(|it| (it.kind, it.host) == (Kind::LeasesLost, fact.host) && (fact.at..=ended).contains(&it.at));
-        let takes_for_dead = |write: &Write| {
-            write.host != host
-                && Some(write.sector) == self.id_of(host).map(Sector::Block)
-                && write.replaced.is_some_and(|mark| (mark.issued.at..write.issued.at).contains(&fact.at))
-                && (ended >= write.asked.at || ended == fact.at || has_lost_leases)
+        !self.told_writes().any(|write| has_hit(write) || self.has_made_look_dead(fact, write, record))
+            && !self.is_before_rejoin(fact, record)
+    }
+
+    /// Whether a fault explains why `write` has erased the mark of another host: it has kept that host from renewing.
+    /// If no fault has, the writer has judged wrongly, and its own faults count.
+    fn has_made_look_dead(&self, fact: &Fact, write: &Write, record: &RunRecord) -> bool {
+        let Some((from, to)) = write.silence else { return false };
+        let acts_until = |fact: &Fact, until: Instant| {
+            let ended = end_of(fact, record);
+            let is_harmless = fact.kind == Kind::MinorFault && ended == fact.at;
+            fact.role == Role::Fault && !is_harmless && fact.at < until && ended >= from
         };
-        !self.told_writes().any(|write| has_hit(write) || takes_for_dead(write)) && !self.is_before_rejoin(fact, record)
+        let has_silenced = |fact: &Fact| {
+            fact.host.and_then(|host| self.id_of(host)).map(Sector::Block) == Some(write.sector) && acts_until(fact, to)
+        };
+        has_silenced(fact)
+            || fact.host == Some(write.host)
+                && acts_until(fact, write.issued.at)
+                && !record.facts.iter().any(has_silenced)
     }
 
     /// Whether a fault may have ended the instance of a host whose vote, mark or lease the steps are about.

@@ -207,8 +207,22 @@ pub static SECTIONS: &[Section] = sections! {
         /// The version of NFS.
         "vers": Word(&[
             ("3", "Each I/O fails when its own time is over."),
-            ("4.2", "No I/O fails in the first 90 s of an outage. One whose time is over by then waits as long again."),
+            ("4.2", "No I/O fails while the connection stays. A VM cannot end before the server answers again."),
         ]), Means("`\"3\"` beside another mount option"), setting(RUNS);
+        /// What the NFS server does during a cut. With NFS 3, that makes no difference.
+        "server": Word(&[
+            ("unreachable", "It gets no packets. The connection stays for 90 s."),
+            ("hangs", "It takes packets, and does not answer. The connection stays."),
+            ("restarts", "The connection ends at once. If the grace period of your server holds I/O back, add it to `reconnect`."),
+        ]), Means("`\"unreachable\"` beside a mount option"), setting(RUNS);
+        /// How QEMU writes to the disks of VMs on NFS 3, as in libvirt's `io=`. oVirt uses `threads` there.
+        "io": Word(&[
+            ("native", "A VM cannot end while a write waits."),
+            ("threads", "SIGKILL ends a VM at once. Its writes still wait, and can land later."),
+        ]), Means("`\"native\"` beside a mount option"), setting(RUNS);
+        /// The host that serves this storage. When it goes down or freezes, the paths of all hosts hang until it is
+        /// back. That does not apply before its first boot, or in the recovery phase.
+        "served_by": HOST, Means("no host"), setting(RUNS);
         /// How long a host needs to use the storage again when a cut is over, as for iSCSI's new login. Until then its
         /// path hangs, and a further cut continues the outage.
         "reconnect": Duration, Means("no time, or `\"0s..10s\"` with mount options"), setting(RUNS);

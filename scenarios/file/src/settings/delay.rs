@@ -8,7 +8,7 @@ use crate::scenario::Scenario;
 
 /// Returns the other settings, and the delay in microseconds if there is one.
 pub(super) fn split(settings: &Settings) -> Result<(Settings, Option<u64>), String> {
-    let others = Settings(settings.0.iter().filter(|(key, _)| key != DELAY_KEY).cloned().collect());
+    let others = settings.without(DELAY_KEY);
     let Some(text) = settings.value(DELAY_KEY) else { return Ok((others, None)) };
     match parse_duration(text) {
         Ok(delay) if delay.low == delay.high => Ok((others, Some(delay.low))),

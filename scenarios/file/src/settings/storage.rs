@@ -3,7 +3,7 @@
 use super::tables_mut;
 use toml::{Table, Value};
 
-pub(super) const KEYS: [&str; 6] = ["timeo", "retrans", "soft", "hard", "vers", "reconnect"];
+pub(super) const KEYS: [&str; 8] = ["timeo", "retrans", "soft", "hard", "vers", "server", "io", "reconnect"];
 
 /// Applies one of [`KEYS`] to each storage that can have it.
 pub(super) fn set(file: &mut Table, key: &str, value: Value) -> Result<(), String> {

@@ -47,7 +47,7 @@ fn postpone(file: &mut Table, original: &Scenario, changed: &Scenario) -> u64 {
     later
 }
 
-fn lengthen(file: &mut Table, original: &Scenario, micros: u64) {
+pub(super) fn lengthen(file: &mut Table, original: &Scenario, micros: u64) {
     if micros > 0 {
         let Range { low, high } = original.run.duration;
         table_mut(file, "run").insert("duration".to_owned(), text_of(Range::new(low + micros, high + micros)));

@@ -221,3 +221,10 @@ pub(crate) fn longest_stop(cx: &Context<'_, impl HasMachines>, host: Host) -> u6
     let memberships = &cx.case.setup.hosts[usize::from(host.0)].memberships;
     8 * SECOND * memberships.first().map_or(10, |member| u64::from(member.io_timeout))
 }
+
+/// Whether the process of a machine cannot end, because NFS 4 closes its disk only when the server answers.
+pub(super) fn waits_to_close(cx: &Context<'_, impl HasMachines>, host: Host, process: Process) -> bool {
+    let disk = cx.case.setup.vms[usize::from(process.0)].place.disk;
+    cx.case.scenario.mount(disk.0.into()).is_some_and(|mount| mount.is_version_4)
+        && cx.world.disk(disk).path(sim_disk::PathId(host.0)) == Ok(sim_disk::PathState::Hung)
+}

@@ -115,9 +115,10 @@ fn fails_at(cx: &Context<'_, impl HasMachines>, write: &Write) -> Instant {
 pub(super) fn wait_for_path(cx: &Context<'_, impl HasMachines>, host: Host, disk: DiskId, issued: Instant) -> u64 {
     let storage = usize::from(disk.0);
     let silent = cx.run_sink.cut_since(host, disk).map_or(0, |since| issued.0.saturating_sub(since.0));
-    let of_mount =
-        cx.case.scenario.mount(storage).filter(|mount| mount.is_version_4).and_then(|mount| mount.waits(silent));
-    of_mount.unwrap_or(cx.actors.machines().gives_up[storage])
+    match cx.case.scenario.mount(storage).filter(|mount| mount.is_version_4) {
+        Some(mount) => mount.waits(silent).unwrap_or(u64::MAX),
+        None => cx.actors.machines().gives_up[storage],
+    }
 }
 
 /// Returns until when the storage queues the I/O of a host whose path hangs.
@@ -144,6 +145,12 @@ fn on_write_ended(cx: &mut Context<'_, impl HasMachines>, number: u64, write: Wr
         libvirt::release(cx, host, process);
     }
     if !failed || !matches!(state, CopyState::Running | CopyState::Leaving | CopyState::Stopped { .. }) {
+        return;
+    }
+    // A killed QEMU reports no error, so libvirt releases nothing.
+    let is_killed =
+        cx.world.process(host, process).is_some_and(|it| it.signalled == Some(lease_core::api::Signal::Kill));
+    if is_killed && copies::waits_to_close(cx, host, process) {
         return;
     }
     // The agent destroys the machine after 8 to 12 io_timeouts. A further failed write begins that time again.

@@ -112,6 +112,9 @@ pub(crate) fn shut_down(cx: &mut Context<'_, impl HasMachines>, host: Host, proc
 /// Ends the process of a machine, and reports that to the manager. While its I/O is in flight or its host is stalled,
 /// tries again later.
 pub(crate) fn exit(cx: &mut Context<'_, impl HasMachines>, entry: Entry, host: Host, process: Process) {
+    if cx.actors.machines_mut().copy(host, process).ran && super::copies::waits_to_close(cx, host, process) {
+        return cx.schedule(entry, cx.now.after_micros(SECOND));
+    }
     match cx.act(Action::Exit { host, process }) {
         Err(Illegal::IoOfProcess) => cx.schedule(entry, cx.now.after_micros(SECOND)),
         Err(illegal @ (Illegal::Stalled | Illegal::Overdue { .. } | Illegal::TooEarly { .. })) => {
@@ -119,6 +122,9 @@ pub(crate) fn exit(cx: &mut Context<'_, impl HasMachines>, entry: Entry, host: H
         }
         // After any other refusal, the process counts as gone.
         Ok(()) | Err(_) => {
+            for write in cx.actors.machines_mut().writes.values_mut().filter(|write| write.host == host) {
+                write.process.take_if(|writer| *writer == process);
+            }
             forget_copy(cx, host, process);
             cx.actors.machines_mut().send_report(host, process);
         }

@@ -174,7 +174,9 @@ impl Rewriter<'_> {
             ("vm", "name") | (_, "vm") => &names.vms,
             ("volume_group", "name") | (_, "group") => &names.groups,
             ("volume", "name") | (_, "volume") => &names.volumes,
-            (_, "label" | "host" | "hosts" | "of" | "to" | "on" | "standby" | "kills_allowed_on") => &names.labels,
+            (_, "label" | "host" | "hosts" | "of" | "to" | "on" | "standby" | "served_by" | "kills_allowed_on") => {
+                &names.labels
+            }
             // An event gives a new name to a resource, or to a host.
             (_, "name") => {
                 let known = names.resources.get(text).or_else(|| names.host_names.get(text));

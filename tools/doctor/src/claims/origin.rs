@@ -24,6 +24,11 @@ impl Origin {
         self.is_beside(other) && (self.tag == other.tag || self.tag.is_none() || other.tag.is_none())
     }
 
+    /// Returns the parts of the path that may be the name of the host.
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        self.tag.as_deref().into_iter().chain(self.folder.rsplit('/').next())
+    }
+
     pub(crate) fn is_beside(&self, other: &Origin) -> bool {
         self.folder == other.folder
     }

@@ -10,7 +10,7 @@ use super::multipath::{Device, Listing, Located, Multipath, Retry, Values};
 use super::patterns::{example, matches};
 use super::storage::OwnDisks;
 use crate::findings::Finding;
-use explain::settings::BOOT_DISK_RETRY;
+use explain::settings::{BOOT_DISK_RETRY, NO_PATH_RETRY};
 use lease_core::printable::shown;
 use tune::evidence::USUAL_IO_TIMEOUT;
 use tune::formulas::{Setting, queue};
@@ -103,13 +103,16 @@ impl QueueChecker<'_> {
         ((self.setting.longest_queue() - queue(0)) / self.interval).max(0.0) as u32
     }
 
-    /// Returns the advice for storage that is queued for too long.
-    fn advice(&self) -> String {
-        let most = self.most_retries();
-        format!(
-            "set no_path_retry to at most {most} in \"overrides\", which counts for all arrays. `leaselab tune` \
-             finds the values for the outages that you expect"
-        )
+    /// Advises the value that fits all arrays.
+    fn with_advice(&self, finding: Finding) -> Finding {
+        let rest = format!(
+            ", which counts for all arrays, and run `multipathd reconfigure`. With polling_interval {}, at most {} is \
+             safe. But first, {}",
+            self.interval,
+            self.most_retries(),
+            BOOT_DISK_RETRY.to("queue").instruction
+        );
+        finding.advise_edits(&[NO_PATH_RETRY.to(self.setting.fitting_retries(self.interval))], &rest)
     }
 
     /// Adds a finding if I/O to this storage fails in an outage that the leases survive. That is a choice with the
@@ -131,12 +134,7 @@ impl QueueChecker<'_> {
         } else {
             Finding::note("queue-too-short", located.place.clone(), what)
         };
-        self.found.push(finding.advise(format!(
-            "no_path_retry {} fits this io_timeout and polling_interval {}. In \"overrides\" it counts for all arrays, \
-             except for a map with a value of its own",
-            self.setting.fitting_retries(self.interval),
-            self.interval
-        )));
+        self.found.push(self.with_advice(finding));
     }
 
     /// Adds a finding if a client that waits for this storage cannot be killed in time. `which` names the storage in
@@ -169,7 +167,7 @@ impl QueueChecker<'_> {
             0 => Finding::note("queue-too-long", located.place.clone(), what),
             _ => Finding::wrong("queue-too-long", located.place.clone(), what),
         };
-        self.found.push(finding.advise(self.advice()));
+        self.found.push(self.with_advice(finding));
     }
 
     /// Checks the queueing time of each kind of array in `devices`, once for each kind.
@@ -229,17 +227,16 @@ impl QueueChecker<'_> {
 
     /// Checks a map that has a value of its own, which `overrides` cannot change.
     fn check_map(&mut self, which: &str, located: &Located<Retry>) {
+        let known = self.found.len();
         self.check_retry(which, located);
         let advice = format!(
-            "set no_path_retry to at most {} in this section: \"overrides\" does not change it. But if the host \
+            "set `{}` in this section: \"overrides\" does not change it. But if the host \
              boots from this disk, and no VM or lease is on it, keep \"queue\". More: `leaselab explain {}`",
-            self.most_retries(),
+            NO_PATH_RETRY.line(self.setting.fitting_retries(self.interval)),
             BOOT_DISK_RETRY.name
         );
-        if self.is_too_long(located.value)
-            && let Some(finding) = self.found.last_mut()
-        {
-            finding.advice = Some(advice);
+        if let Some(finding) = self.found.get_mut(known) {
+            (finding.advice, finding.edits) = (Some(advice), Vec::new());
         }
     }
 
@@ -286,9 +283,10 @@ impl QueueChecker<'_> {
             example(product),
             long.len()
         );
-        let (place, advice) = (self.multipath.place.clone(), self.advice());
+        let finding = self.with_advice(Finding::note("built-in-arrays", &self.multipath.place, what));
+        let advice = finding.advice.as_deref().unwrap_or_default();
         let advice = format!("\"multipath -t\" prints them. If the host may have one, {advice}");
-        self.found.push(Finding::note("built-in-arrays", place, what).advise(advice));
+        self.found.push(finding.advise(advice));
     }
 }
 

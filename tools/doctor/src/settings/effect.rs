@@ -9,15 +9,13 @@ use super::report::{Content, Report};
 use super::storage::{Limits, Storage};
 use crate::claims::Origin;
 use crate::findings::{Finding, Weight};
-use crate::status::daemon::{number, watchdog};
+use crate::status::daemon::{number, release, watchdog};
 use crate::status::file::{File, own_name};
 use crate::status::names;
 use explain::settings::{LIBVIRT_IO_TIMEOUT, LVMLOCKD_IO_TIMEOUT, Setting, VDSM_IO_TIMEOUT};
+use inputs::exports::{DOMAINS, OF_AGENTS};
 use inputs::status::Status;
 use std::collections::BTreeSet;
-
-/// The lockspace of the hosted engine's agents. It has no leases, so nothing must end in time when it is lost.
-const OF_AGENTS: &str = "hosted-engine";
 
 /// An io_timeout that a line of a file states.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -145,8 +143,19 @@ impl<'a> Host<'a> {
             configured.check_queues(limits, own_disks),
             shows_queues(&in_effect),
         );
-        found.extend(merged(in_effect.check_mounts(limits), configured.check_mounts(limits), shows_nfs(&in_effect)));
-        if in_effect.mounts.is_empty() {
+        let joined = self.statuses.iter().flat_map(|status| &status.lockspaces);
+        let paths = joined.map(|joined| joined.path.as_str()).collect::<Vec<_>>();
+        // vdsm configures multipath also on a host that has only domains of files.
+        if paths.iter().any(|path| path.starts_with(DOMAINS)) && !paths.iter().any(|path| path.starts_with("/dev/")) {
+            found.retain(|finding| finding.kind != "queue-too-short");
+        }
+        let known = if in_effect.mounts.is_empty() { configured } else { &in_effect };
+        // An fstab need not have all mounts, so its local file systems say nothing.
+        found.extend(known.check_kinds(limits, &paths, !in_effect.mounts.is_empty()));
+        let [mounted, listed] = [&in_effect, configured].map(|storage| storage.check_mounts(limits, &paths));
+        found.extend(merged(mounted, listed, shows_nfs(&in_effect)));
+        let has_only_disks = !paths.is_empty() && paths.iter().all(|path| path.starts_with("/dev/"));
+        if in_effect.mounts.is_empty() && !has_only_disks {
             found.extend(configured.check_possible_mounts(limits));
         }
         if let Some(multipath) = in_effect.multipaths.first()
@@ -158,7 +167,8 @@ impl<'a> Host<'a> {
             found.push(Finding::open("arrays-unknown", &multipath.place, what).advise(advice));
         }
         if let Some(configuration) = self.configuration {
-            found.extend(configuration.of_lines.iter().cloned());
+            let is_new = self.statuses.iter().any(|status| release(&status.daemon) > Some((3, 8)));
+            found.extend(configuration.of_lines.iter().filter(|it| !is_new || it.kind != "newer-setting").cloned());
             found.extend(configuration.stated.iter().filter_map(|stated| self.check_stated(stated)));
         }
         found
@@ -231,7 +241,8 @@ fn merged(mut in_effect: Vec<Finding>, of_files: Vec<Finding>, is_complete: bool
 
 /// Says that an output cannot be judged. `None`: there is nothing to judge in it.
 fn without_limits(report: &Report) -> Option<Finding> {
-    if matches!(&report.content, Content::Mounts(mounts) if !mounts.iter().any(|mount| mount.is_nfs)) {
+    if matches!(&report.content, Content::Mounts(mounts) if !mounts.iter().any(|mount| mount.is_nfs || mount.mounter == Mounter::Ovirt))
+    {
         return None;
     }
     let what = "its timeouts must fit the io_timeout of the host, which is not known";

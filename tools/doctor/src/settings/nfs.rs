@@ -7,15 +7,15 @@ use super::ini::Entry;
 use super::storage::Limits;
 use super::systemd;
 use crate::findings::Finding;
-use explain::settings::{HOSTED_ENGINE_MOUNT_OPTIONS, NFS_RETRANS, NFS_TIMEO, OVIRT_RETRANS, OVIRT_TIMEO, SOFT_RISK};
+use explain::settings::{NFS_4_RESETS, NFS_VERSION, SOFT_RISK};
+use inputs::exports::DOMAINS;
 use lease_core::printable::shown;
+use tune::edits;
 use tune::evidence::USUAL_IO_TIMEOUT;
 use tune::formulas::Setting;
 
 /// The options with which vdsm mounts a storage domain, before those that the user adds.
 pub(super) const OF_VDSM: &str = "soft,timeo=100,retrans=3";
-/// Where vdsm mounts storage domains.
-const DOMAINS: &str = "/rhev/data-center/mnt/";
 
 /// Who chooses the options of a mount.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -82,6 +82,20 @@ impl Mount {
         if version.is_some_and(|version| version.starts_with('4')) { timeouts.with_version_4() } else { timeouts }
     }
 
+    /// Reports what follows from the kind of a file system with leases, whatever its timeouts.
+    pub(super) fn check_kind(&self, limits: Limits) -> Option<Finding> {
+        let point = shown(&self.point);
+        if !self.is_nfs {
+            let what = format!("{point} is no NFS mount, but has leases. doctor cannot judge how long its I/O waits");
+            let (least, most) = (limits.longest.survives(), limits.shortest.longest_queue());
+            let advice = format!("make sure that it is shared, and that its I/O fails after {least:.0} to {most:.0} s");
+            return Some(Finding::open("storage-unknown", &self.place, what).advise(advice));
+        }
+        let what = format!("{point} has NFS 4. {}", NFS_4_RESETS.trim_end_matches('.'));
+        let advice = format!("`leaselab explain {}` has the price of each version", NFS_VERSION.name);
+        self.timeouts().is_version_4.then(|| Finding::note("nfs-4-can-reset", &self.place, what).advise(advice))
+    }
+
     /// Returns a finding if the timeouts of this mount do not fit those of the host.
     pub(super) fn check(&self, limits: Limits) -> Option<Finding> {
         if !self.is_nfs {
@@ -89,7 +103,7 @@ impl Mount {
         }
         let timeouts = self.timeouts();
         let (point, timeo, io_timeout) = (shown(&self.point), f64::from(timeouts.timeo), limits.longest.io_timeout);
-        let finding = match timeouts.first_failure().map(|micros| micros as f64 / 1e6) {
+        let finding = match timeouts.fails_after().map(|micros| micros.low as f64 / 1e6) {
             _ if timeo < 10.0 * io_timeout => {
                 let seconds = timeo / 10.0;
                 let what =
@@ -100,7 +114,7 @@ impl Mount {
             Some(seconds) if seconds <= limits.shortest.longest_queue() => return None,
             seconds => self.waits_long(seconds, limits.shortest),
         };
-        Some(finding.advise(self.advice(limits.longest)))
+        Some(self.with_advice(finding, limits.longest))
     }
 
     /// Reports I/O that fails in an outage that the leases survive. That is a choice with the usual io_timeout, but it
@@ -138,29 +152,26 @@ impl Mount {
     }
 
     /// Says which values fit, and where they are set for this mount.
-    fn advice(&self, setting: Setting) -> String {
-        let scenarios::Mount { timeo, retrans, .. } = tune::wait::fitting_mount(&setting);
-        let options = format!("{},{}", NFS_TIMEO.line(timeo), NFS_RETRANS.line(retrans));
-        let hosted = format!(
-            "{} in {}, beside the other options of that line",
-            HOSTED_ENGINE_MOUNT_OPTIONS.line(&options),
-            HOSTED_ENGINE_MOUNT_OPTIONS.place
-        );
+    fn with_advice(&self, finding: Finding, setting: Setting) -> Finding {
+        let mount = tune::wait::fitting_mount(&setting);
+        let (hosted, fields) = (edits::of_hosted_engine(mount), edits::of_domains(mount));
         match self.mounter {
             Mounter::System => {
-                format!("if leases are on this storage, mount it again with soft,{options}. {SOFT_RISK}")
+                let (options, risk) = (edits::options(mount), SOFT_RISK.trim_end_matches('.'));
+                let advice = format!("if leases are on this storage, mount it again with {options}. {risk}");
+                Finding { edits: edits::of_mount(mount).into(), ..finding.advise(advice) }
             }
             Mounter::HostedEngine => {
-                format!("set {hosted}. More: `leaselab explain {}`", HOSTED_ENGINE_MOUNT_OPTIONS.name)
+                let rest = format!(". More: `leaselab explain {}`", hosted.name);
+                finding.advise_edits(&[hosted], &rest)
             }
-            Mounter::Ovirt => format!(
-                "keep the mount soft, and set {} and {} in {}; for the hosted engine's domain, {hosted}. More: \
-                 `leaselab explain {}`",
-                OVIRT_TIMEO.line(timeo),
-                OVIRT_RETRANS.line(retrans),
-                OVIRT_TIMEO.place,
-                OVIRT_TIMEO.name
-            ),
+            Mounter::Ovirt => {
+                let rest = format!(
+                    ". Keep the mount soft. For the hosted engine's domain, {}. More: `leaselab explain {}`",
+                    hosted.instruction, fields[0].name
+                );
+                finding.advise_edits(&fields, &rest)
+            }
         }
     }
 }

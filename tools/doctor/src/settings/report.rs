@@ -39,9 +39,11 @@ impl Report {
     }
 }
 
-/// Returns the lines of an output, without a prompt before it.
+/// Returns the lines of an output, without a prompt or Ansible's heading before it.
 fn lines(file: &File) -> impl Iterator<Item = &str> {
-    let is_prompt = |line: &&str| line.starts_with(['#', '$', '[']) || line.contains("# ") || line.contains("$ ");
+    let is_prompt = |line: &&str| {
+        line.starts_with(['#', '$', '[']) || ["# ", "$ ", " | rc=0 >>"].iter().any(|it| line.contains(it))
+    };
     file.text.lines().map(str::trim).filter(|line| !line.is_empty()).filter(move |line| !is_prompt(line))
 }
 

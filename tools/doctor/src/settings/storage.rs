@@ -3,7 +3,7 @@
 
 use super::arrays;
 use super::multipath::{Map, Multipath};
-use super::nfs::Mount;
+use super::nfs::{Mount, Mounter};
 use crate::findings::{Finding, Weight};
 use tune::formulas::Setting;
 
@@ -43,8 +43,45 @@ impl Storage {
         self.multipaths.iter().flat_map(check).collect()
     }
 
-    pub(super) fn check_mounts(&self, limits: Limits) -> Vec<Finding> {
-        self.mounts.iter().filter_map(|mount| mount.check(limits)).collect()
+    /// Returns the mount that has a file. `None`: it is not listed, or the path is a device or one of vdsm's links.
+    fn mount_of(&self, path: &str) -> Option<&Mount> {
+        let is_file = !["/dev/", "/run/", "/var/run/"].iter().any(|folder| path.starts_with(folder));
+        let has = |mount: &&Mount| is_file && std::path::Path::new(path).starts_with(mount.point.replace("\\040", " "));
+        self.mounts.iter().filter(has).max_by_key(|mount| mount.point.len())
+    }
+
+    fn has_leases(&self, mount: &Mount, paths: &[&str]) -> bool {
+        mount.mounter != Mounter::System || paths.iter().any(|path| self.mount_of(path) == Some(mount))
+    }
+
+    pub(super) fn check_kinds(&self, limits: Limits, paths: &[&str], has_all: bool) -> Vec<Finding> {
+        self.mounts
+            .iter()
+            .filter(|it| {
+                self.has_leases(it, paths)
+                    && (has_all
+                        || it.mounter == Mounter::System && !it.source.starts_with("/dev/") && !it.source.contains('='))
+            })
+            .filter_map(|it| it.check_kind(limits))
+            .collect()
+    }
+
+    /// `paths` are those of the joined lockspaces, as far as they are known.
+    pub(super) fn check_mounts(&self, limits: Limits, paths: &[&str]) -> Vec<Finding> {
+        // Any other path may be a link to a mount.
+        let is_located = |path: &&str| path.starts_with("/dev/") || self.mount_of(path).is_some_and(|it| it.is_nfs);
+        let are_located = !paths.is_empty() && paths.iter().all(is_located);
+        let mut found = Vec::new();
+        for mount in &self.mounts {
+            let has_leases = self.has_leases(mount, paths);
+            found.extend(mount.check(limits).map(|finding| match are_located && !has_leases {
+                true => {
+                    Finding { weight: Weight::Note, what: finding.what + ". No lockspace is on this mount", ..finding }
+                }
+                false => finding,
+            }));
+        }
+        found
     }
 
     /// Returns findings about the possible mounts. One that fails early is left out with the usual io_timeout, or each

@@ -155,7 +155,7 @@ impl Vdsm {
         let what = format!(
             "watchdog_interval is {is}, and vdsm recommends twice the io_timeout, {wanted} s. No lease depends on it"
         );
-        let advice = format!("set {} under {}", VDSM_WATCHDOG_INTERVAL.line(wanted), VDSM_WATCHDOG_INTERVAL.place);
-        Some(Finding::note("spm-watchdog-interval", place, what).advise(advice))
+        let [_, interval] = tune::edits::of_vdsm(self.io_timeout());
+        Some(Finding::note("spm-watchdog-interval", place, what).advise_edits(&[interval], ""))
     }
 }

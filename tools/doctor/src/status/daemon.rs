@@ -46,6 +46,13 @@ pub(super) fn check_settings(place: &str, status: &Status) -> Vec<Finding> {
         let grace = number(daemon, "kill_grace_seconds").map(|grace| (place, grace));
         found.extend(timeouts::check((place, seconds), grace));
     }
+    if daemon.get("helper_pid").is_some_and(|pid| pid == "-1") {
+        let what = "it runs without its helper process (helper_pid=-1), so it cannot kill a process or run a kill \
+            command: a loss of storage then ends in a reset";
+        let advice = "move the VMs and volumes to other hosts, and then reboot this one. Do not restart sanlock while \
+            it has leases";
+        found.push(Finding::wrong("helper-ended", place, what).advise(advice));
+    }
     let Some(version) = daemon.get("version_str") else { return found };
     if release(daemon).is_none_or(|release| release > NEWEST) {
         let (major, minor) = NEWEST;

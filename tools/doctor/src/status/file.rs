@@ -64,6 +64,8 @@ impl File {
         lines.extend(running.iter().map(|name| format!("VM {} runs", shown(name))));
         let with_lease = defined.iter().filter(|(_, has_lease)| **has_lease);
         lines.extend(with_lease.map(|(name, _)| format!("VM {} has a <lease>", shown(name))));
+        let loose = self.outputs.loose_leases.iter();
+        lines.extend(loose.map(|it| format!("a VM has the <lease> {}:{}", shown(&it.lockspace), shown(&it.resource))));
         // Several outputs may say the same.
         let mut said = BTreeSet::new();
         let lines =

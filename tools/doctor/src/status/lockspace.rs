@@ -69,7 +69,7 @@ fn overdue(status: &Status, joined: &Joined) -> Option<(u64, u64)> {
 }
 
 /// Whether the status proves that the host renews in time.
-pub(super) fn renews(status: &Status, joined: &Joined) -> bool {
+pub(crate) fn renews(status: &Status, joined: &Joined) -> bool {
     renewal_age(status, joined).is_some_and(|(age, timeout)| age <= 3 * timeout)
 }
 

@@ -131,6 +131,8 @@ pub(super) struct KnownVm {
     pub(super) tries: Tries,
     /// Before then the manager orders no further migration.
     pub(super) migrates_until: Instant,
+    /// The target of that migration.
+    pub(super) migrates_to: Option<Host>,
 }
 
 /// The attempts to start a machine since it was lost.
@@ -198,6 +200,7 @@ impl Manager {
             is_new: true,
             tries: Tries::default(),
             migrates_until: Instant::START,
+            migrates_to: None,
         });
         // Without machines the manager has nothing to do, so it knows and polls no host.
         let hosts = if case.setup.vms.is_empty() { 0 } else { case.setup.hosts.len() };

@@ -93,6 +93,7 @@ fn update_operational(manager: &mut Manager, host: Host) {
             && let Some(to) = manager.draw_host(|_, to| to.can_take(&known))
         {
             manager.vm(vm).migrates_until = now.after_micros(MIGRATION_WAIT);
+            manager.vm(vm).migrates_to = Some(to);
             manager.send(host, Order::Migrate(vm, to));
         }
     }

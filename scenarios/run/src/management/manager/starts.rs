@@ -13,6 +13,9 @@ use std::cmp::Reverse;
 /// Handles what a host reports about a machine: updates the manager's beliefs, writes a change into the trace, and does
 /// what the new place of the machine demands.
 pub(super) fn on_vm_reported(manager: &mut Manager, host: Host, vm: Process, report: VmReport) {
+    if report == VmReport::Is(Report::Absent) {
+        hand_over(manager, host, vm);
+    }
     let (runs, before) = (report == VmReport::Is(Report::Running), manager.vm(vm).place);
     let running = &mut manager.host(host).running;
     // That the machine runs is also news if the manager had it elsewhere, or had lost sight of it.
@@ -46,6 +49,7 @@ pub(super) fn apply_next(manager: &mut Manager, host: Host, vm: Process, next: N
 pub(super) fn host_is_off(manager: &mut Manager, host: Host) {
     manager.pool.elected.host_off(host);
     for vm in manager.all_vms() {
+        manager.vm(vm).migrates_to.take_if(|target| *target == host);
         let next = manager.vm(vm).place.host_off(host);
         apply_next(manager, host, vm, next);
     }
@@ -102,6 +106,7 @@ pub(super) fn start_unknown(manager: &mut Manager, silent: Host) {
 
 fn order_start(manager: &mut Manager, host: Host, vm: Process) {
     manager.vm(vm).place.order(host);
+    manager.vm(vm).migrates_to = None;
     manager.send(host, Order::Start(vm));
 }
 
@@ -135,5 +140,16 @@ fn on_start_failed(manager: &mut Manager, host: Host, vm: Process) {
         known.tries.failed.insert(host);
         known.tries.in_a_row += 1;
         start_on_next_host(manager, vm);
+    }
+}
+
+/// Expects a machine that has left the source of its migration on the target, until that says otherwise.
+fn hand_over(manager: &mut Manager, source: Host, vm: Process) {
+    let (now, known) = (manager.now, manager.vm(vm));
+    if known.place.host() == Some(source)
+        && let Some(target) = known.migrates_to.take().filter(|target| *target != source && now < known.migrates_until)
+    {
+        let is_silent = matches!(manager.host(target).contact, super::beliefs::Contact::Silent(_));
+        manager.vm(vm).place = if is_silent { VmLocation::Unknown(target) } else { VmLocation::On(target) };
     }
 }

@@ -1,0 +1,93 @@
+//! Writes the parts of a scenario that come from the [`Layout`] of an oVirt cluster.
+
+use super::{escape_hidden, toml_string};
+use crate::incident::Incident;
+use crate::ovirt::Layout;
+use scenarios::{Mount, ProfileName};
+use std::fmt::Write as _;
+use tune::wait::Wait;
+
+/// Returns the comment on what was assumed, and on what is left out.
+pub(super) fn assumptions(incident: &Incident, layout: &Layout) -> String {
+    let mut all = Vec::new();
+    for host in &incident.hosts[layout.first_assumed_host..] {
+        all.push(format!("The server {} is a host, too, as its name suggests.", host.label));
+    }
+    for storage in layout.storages.iter().filter(|storage| storage.is_nfs && storage.server.is_none()) {
+        all.push(format!("No host serves {}. If one does, add `served_by`.", storage.name));
+    }
+    for vm in &incident.vms[layout.first_assumed_vm..] {
+        all.push(format!("The VM {} runs on {}. No status shows its lease.", vm.name, incident.label(vm.on)));
+    }
+    if layout.storages.iter().any(|storage| storage.is_nfs) {
+        all.push("The mounts have vdsm's options and NFS 4.2. /proc/mounts shows yours.".to_owned());
+    }
+    all.push("Each VM is highly available, and has its disk on the `storage` that is written below.".to_owned());
+    let mut text = "#\n# No file tells the following, so it is assumed:\n".to_owned();
+    for sentence in all {
+        let _ = writeln!(text, "# * {}", escape_hidden(&sentence));
+    }
+    text += "#\n# Left out: the hosts and VMs that no file names, and power management.\n";
+    if layout.leases_left_out > 0 {
+        let _ =
+            writeln!(text, "# So are <lease> elements whose lockspace no host has joined: {}.", layout.leases_left_out);
+    }
+    text
+}
+
+pub(super) fn write_storages(incident: &Incident, layout: &Layout, text: &mut String) {
+    for storage in &layout.storages {
+        let _ = writeln!(text, "[[storage]]\nname = {}", toml_string(&storage.name));
+        if let Some(server) = storage.server {
+            let _ = writeln!(text, "served_by = {}", toml_string(incident.label(server)));
+        }
+        if storage.is_nfs {
+            let _ = writeln!(text, "{}vers = \"4.2\"", Wait::Nfs(Mount::VDSM).keys());
+        }
+        text.push('\n');
+    }
+}
+
+pub(super) fn write_machines(incident: &Incident, layout: &Layout, text: &mut String) {
+    let mut write = |name: &str, host: usize, storage: usize, lease: Option<&str>| {
+        let [name, on, storage] = [name, incident.label(host), &layout.storages[storage].name].map(toml_string);
+        let _ = writeln!(text, "\n[[vm]]\nname = {name}\non = {on}\nstorage = {storage}");
+        text.extend(lease.map(|lease| format!("lease = {}\n", toml_string(lease))));
+    };
+    for vm in &incident.vms {
+        let lease = &incident.resources[vm.resource];
+        write(&vm.name, vm.on, layout.places[lease.lockspace], Some(&lease.name));
+    }
+    let of_engine = incident.hosted.map(|lockspace| layout.places[lockspace]);
+    // No file shows these disks, so they go to a data domain, and to one that stays if there is one.
+    let is_lost =
+        |storage: usize| layout.storages[storage].server.is_some_and(|it| Some(it) == layout.main_server(incident));
+    let for_data = (0..layout.storages.len()).min_by_key(|it| (Some(*it) == of_engine, is_lost(*it))).unwrap_or(0);
+    for (name, host) in &layout.unleased {
+        write(name, *host, for_data, None);
+    }
+    if let Some((vm, lockspace)) = layout.engine.zip(incident.hosted) {
+        let [vm, lockspace] = [&incident.vms[vm].name, &incident.lockspaces[lockspace]].map(|name| toml_string(name));
+        let _ = writeln!(text, "\n[hosted_engine]\nvm = {vm}\nlockspace = {lockspace}");
+    }
+}
+
+/// Writes `[run]`, and the death of a host that serves a storage. `join` is the time for one lockspace, in seconds.
+pub(super) fn write_run(incident: &Incident, layout: &Layout, join: f64, text: &mut String) {
+    // A hosted engine boots, and then starts the other VMs.
+    let settled = 300.0 + join * incident.lockspaces.len() as f64;
+    if let Some(server) = layout.main_server(incident) {
+        let _ = write!(
+            text,
+            "\n# No file shows this failure. Put in another host to try its death.\n\
+             [[event]]\nat = \"{settled}s\"\nhost = {}\ndo = \"power-loss\"\n",
+            toml_string(incident.label(server))
+        );
+    }
+    let profile = if layout.has_sanlock_5 { ProfileName::Sanlock51 } else { ProfileName::Sanlock385 };
+    let _ = write!(
+        text,
+        "\n# All VMs run after {settled} s.\n[run]\nprofile = \"{profile}\"\nduration = \"{}s\"\nheal = false\n",
+        settled + 900.0
+    );
+}

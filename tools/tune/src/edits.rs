@@ -1,0 +1,48 @@
+//! The edits that give each program an io_timeout, and each kind of storage its wait. `tune`, `doctor` and `what-if`
+//! advise these and no others.
+
+use crate::formulas::POLLING_INTERVAL;
+use explain::settings::{self as table, Edit};
+use scenarios::Mount;
+
+/// Returns the io_timeout of vdsm, and the interval that vdsm recommends with it.
+pub fn of_vdsm(io_timeout: u64) -> [Edit; 2] {
+    [table::VDSM_IO_TIMEOUT.to(io_timeout), table::VDSM_WATCHDOG_INTERVAL.to(2 * io_timeout)]
+}
+
+/// Returns `no_path_retry`, and the polling interval for which alone it is right.
+pub fn of_multipath(retries: u32) -> [Edit; 2] {
+    [table::NO_PATH_RETRY.to(retries), table::POLLING_INTERVAL.to(POLLING_INTERVAL)]
+}
+
+/// Returns both in one short clause, which names only the folder of their files.
+pub fn words_for_multipath(retries: u32) -> String {
+    let [retries, interval] = of_multipath(retries);
+    let (folder, _) = retries.file.as_deref().and_then(|file| file.rsplit_once('/')).expect("it is a drop-in");
+    format!("{}, and {}, in a file in {folder}", retries.brief(), interval.brief())
+}
+
+/// Returns `soft`, `timeo` and `retrans` for a mount of the user's own.
+pub fn of_mount(mount: Mount) -> [Edit; 3] {
+    [table::NFS_SOFT.to("soft"), table::NFS_TIMEO.to(mount.timeo), table::NFS_RETRANS.to(mount.retrans)]
+}
+
+/// Returns those three as `mount -o` takes them.
+pub fn options(mount: Mount) -> String {
+    crate::wait::Wait::Nfs(mount).words()
+}
+
+/// Returns `timeo` and `retrans` for the storage domains of oVirt.
+pub fn of_domains(mount: Mount) -> [Edit; 2] {
+    [table::OVIRT_TIMEO.to(mount.timeo), table::OVIRT_RETRANS.to(mount.retrans)]
+}
+
+/// Returns both for the domain of a hosted engine.
+pub fn of_hosted_engine(Mount { timeo, retrans, .. }: Mount) -> Edit {
+    table::HOSTED_ENGINE_MOUNT_OPTIONS.to(format_args!("timeo={timeo},retrans={retrans}"))
+}
+
+/// Joins the instructions of some edits into one clause.
+pub fn words(edits: &[Edit]) -> String {
+    edits.iter().map(|edit| edit.instruction.as_str()).collect::<Vec<_>>().join(", and ")
+}
