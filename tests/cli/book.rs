@@ -3,6 +3,7 @@
 mod commands;
 mod figures;
 mod links;
+mod readme;
 mod repeats;
 mod tables;
 

@@ -46,12 +46,15 @@ fn the_findings_of_the_readme_have_the_evidence_that_it_states() {
 pub(crate) fn check_fault_model() {
     let page = Page::read("docs/concepts/fault-model.md");
     for row in page.table("Assumptions") {
-        let mut arguments = if row[4].starts_with("check-") { format!("check {}", row[4]) } else { row[4].to_owned() };
-        if row[3].starts_with("hardened` holds") {
-            check(&arguments, if row[4].starts_with("check-") { "No rule" } else { "No split brain" });
-            arguments += " --profile sanlock_3_8_5";
+        for example in row[4].split("`, `") {
+            let is_world = example.starts_with("check-");
+            let mut arguments = if is_world { format!("check {example}") } else { example.to_owned() };
+            if row[3].starts_with("hardened` holds") {
+                check(&arguments, if is_world { "No rule" } else { "No split brain" });
+                arguments += " --profile sanlock_3_8_5";
+            }
+            check(&arguments, "is violated");
         }
-        check(&arguments, "is violated");
     }
     // A cell with a whole command is run with the rest of its page.
     for row in page.table("Rules").iter().filter(|row| !row[2].is_empty() && !row[2].contains(' ')) {

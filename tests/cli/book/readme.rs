@@ -1,0 +1,38 @@
+//! Holds README's Rust test to the results that README states.
+
+use super::{Page, scratch};
+use std::path::Path;
+
+/// README's test, with a parameter for the file, because all tests share one working directory.
+fn a_lease_has_one_owner(file: &Path) {
+    leaselab::Gate::new([file]).quick().run().unwrap().assert_green();
+}
+
+/// Returns README's first block in this language.
+fn block(language: &str) -> String {
+    let readme = Page::read("README.md").text;
+    readme.split("```").find_map(|block| block.strip_prefix(language)).expect(language).to_owned()
+}
+
+fn run_under(profile: &str) {
+    let file = scratch(profile).join("my.toml");
+    std::fs::write(&file, block("toml").replace("sanlock_3_8_5", profile)).expect("it can be written");
+    a_lease_has_one_owner(&file);
+}
+
+#[test]
+fn the_readme_shows_this_test() {
+    let shown = block("rust").replacen("()", "(file: &Path)", 1).replace("\"my.toml\"", "file");
+    assert!(include_str!("readme.rs").contains(shown.strip_prefix("\n#[test]").expect("it is a test")), "{shown}");
+}
+
+#[test]
+#[should_panic(expected = "Two hosts owned the same lease")]
+fn it_is_red_for_sanlock_3_8_5() {
+    run_under("sanlock_3_8_5");
+}
+
+#[test]
+fn it_is_green_for_hardened() {
+    run_under("hardened");
+}
