@@ -120,7 +120,7 @@ fn is_complete(arguments: &str) -> bool {
 /// only make or read files, such as `$ sed`, are run, too.
 fn follow_console(folder: &Path, block: &str) {
     for entry in block.split("\n$ ") {
-        if ["sed ", "mkdir ", "printf ", "grep ", "head "].iter().any(|tool| entry.starts_with(tool)) {
+        if ["sed ", "mkdir ", "printf ", "grep ", "head ", "cp "].iter().any(|tool| entry.starts_with(tool)) {
             assert!(output("sh", folder, &["-c", entry]).status.success(), "{entry}");
         }
         let Some(entry) = entry.strip_prefix("leaselab ").or(entry.strip_prefix("cargo run -- ")) else { continue };
