@@ -13,6 +13,8 @@ mod assumptions;
 mod ballots;
 mod facts;
 mod headlines;
+mod late_write;
+mod lease_wait;
 mod logged;
 mod lvm;
 mod narrator;
@@ -25,8 +27,8 @@ mod rules;
 mod spans;
 mod steps;
 mod stranded;
+mod suspicion;
 mod tally;
-mod terms;
 mod together;
 mod violation;
 mod way;
@@ -40,6 +42,7 @@ pub use assumptions::BrokenAssumption;
 pub use ballots::{BallotPicture, PictureCell, PictureRow};
 pub use facts::Fact;
 pub(crate) use facts::{Kind, Place};
+pub use lease_wait::LeaseWait;
 pub use logged::LogLine;
 pub use lvm::{Advice, Period};
 pub use model::history::Subject;
@@ -118,6 +121,8 @@ pub struct Account {
     pub broken_assumption: Option<BrokenAssumption>,
     /// Whether VMs could not fail over, because their storage had gone with a host.
     pub has_stranded_vms: bool,
+    /// The wait for a dead host's lease, if it is a part of a downtime that is too long.
+    pub lease_wait: Option<LeaseWait>,
     /// The times in which a VM, a volume or a lease could not work.
     pub downtimes: Vec<model::harm::Downtime>,
     /// The hosts that have booted before the verdict.
@@ -205,6 +210,8 @@ impl Account {
             Verdict::Violated(violation) => observer.assumptions.behind(violation, &case.setup),
             _ => None,
         };
+        let late_write = observer.assumptions.late_write_behind(verdict);
+        let renewals = observer.renewals.clone();
         let record = match verdict {
             Verdict::Violated(violation) if violation::lasts(violation.property, &case.setup) => {
                 let new_observer = || {
@@ -237,6 +244,9 @@ impl Account {
             Verdict::Violated(violation) => violation::finding(case, &record, violation, failed_ballot.as_ref()),
             Verdict::Asserted { at, what } => violation::assertion(case, &record, *at, what, verdict.is_own_failure()),
         };
+        if let Some(write) = late_write {
+            late_write::explain(&mut finding, write, &record, Names(&case.setup));
+        }
         together::merge_steps(&mut finding.steps, Names(&case.setup), &record);
         let is_about_downtime = verdict.holds() || verdict.property() == Some(model::history::Property::Up.id());
         let has_stranded_vms = is_about_downtime && stranded::explain(&mut finding, case, &record);
@@ -248,6 +258,8 @@ impl Account {
         {
             finding.lead.extend(price_of_nfs_4(case.scenario).filter(|_| record.harm.has_lost_leases));
         }
+        finding.lead.extend(stranded::grace_period(case, &record).filter(|_| is_about_downtime));
+        let lease_wait = renewals.wait_behind(verdict, case, &record).filter(|_| !has_stranded_vms);
         let ballot = failed_ballot.map(|failure| failure.picture(&finding.steps));
         finding.lead.splice(..0, aftermath::origin_sentence(origin, case));
         finding.lead.extend(broken_assumption.map(BrokenAssumption::text));
@@ -267,6 +279,7 @@ impl Account {
             odd_ios,
             broken_assumption,
             has_stranded_vms,
+            lease_wait,
             downtimes: harm.downtimes,
             booted,
             ballot,
@@ -297,12 +310,18 @@ impl Account {
         crate::faults::line(counts, 1).map_or(String::new(), |line| line + "\n")
     }
 
-    /// Returns the headline, the lead and the numbered steps as text for a terminal. Its lines are not yet wrapped.
-    pub fn text(&self) -> String {
-        self.text_with("")
+    /// Returns the line that says how a ballot has failed. Empty: none has.
+    pub fn ballot_line(&self) -> String {
+        self.ballot.as_ref().map_or(String::new(), |ballot| format!("Why it happened. {}\n", ballot.flaw))
     }
 
-    /// Returns [`Account::text`] with further `lines` right below the headline.
+    /// Returns the headline, the lead, the numbered steps and the [`Account::ballot_line`] as text for a terminal. Its
+    /// lines are not yet wrapped.
+    pub fn text(&self) -> String {
+        self.text_with("") + &self.ballot_line()
+    }
+
+    /// Returns the headline, further `lines`, the lead and the numbered steps.
     pub fn text_with(&self, lines: &str) -> String {
         let Finding { headline, lead, steps, .. } = &self.finding;
         let mut text = format!("{headline}.\n{lines}");

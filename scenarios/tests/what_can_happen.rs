@@ -32,7 +32,7 @@ const NOT_DRAWN: &[(&str, Reason)] = &[
     ("*.caw-lands-late", Beyond("It lands later, or twice.")),
     ("*.forget-keys", Beyond("It still runs, or comes back earlier.")),
     ("*.init event.init-as event.format", Beyond("Nothing is initialised while it is used.")),
-    ("faults.NAME.lands event.io.twice", Beyond("No write lands after its answer.")),
+    ("faults.NAME.lands event.io.twice storage.failed_writes", Beyond("No write lands after its answer.")),
     ("event.join-as.offset *.misdirect", Beyond("Each sector has one writer.")),
     ("*.repeat-report", Beyond("A report of a host reaches the manager at most once.")),
     ("incident site host.label event.procedure", Irrelevant("only reports and emulated hosts read them")),
@@ -46,7 +46,10 @@ const NOT_DRAWN: &[(&str, Reason)] = &[
         "volume.mode volume.vm_disk",
         Irrelevant("they choose among commands that events draw, and say which writes to a volume are harm"),
     ),
-    ("workload.waits_until_listed", Irrelevant("it only delays requests, which searches draw at any time")),
+    (
+        "workload.waits_until_listed storage.grace",
+        Irrelevant("they only delay requests, which searches draw at any time"),
+    ),
     (
         "host.no_path_retry storage.no_path_retry storage.timeo storage.retrans storage.soft storage.hard",
         Irrelevant("the reader turns them into `kind` or `fails_after`"),

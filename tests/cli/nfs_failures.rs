@@ -62,7 +62,7 @@ fn scenario(session: &Session, writer: &str) -> Scenario {
     let text = format!(
         "cluster = {{ hosts = 1, io_timeout = {io_timeout} }}\n\
          storage = [{{ kind = 'nfs', vers = '{version}', {kind} = true, timeo = {timeo}, retrans = {retrans}, \
-         io = '{io}', server = '{server}' }}]\n\
+         io = '{io}', server = '{server}', failed_writes = 'land', grace = '90s' }}]\n\
          vm = [{{ lease = 'R1', external = true }}]\nrun = {{ duration = '500s', heal = false }}\n\
          event = [{{ at = '90s', host = 'A', do = 'start-vm', vm = 'vm1' }}, {{ at = '120s..163s', do = 'cut', lasts = '{lasts}s' }}]"
     );
@@ -103,8 +103,7 @@ fn the_simulator_has_the_fate_of_each_recorded_writer() {
                     is_near(run.failed, real.failed)
                         && is_near(run.lost, real.lost)
                         && run.has_reset == real.has_reset
-                        // A failed write that lands breaks A13, which the simulator keeps for VMs.
-&& (!has_looked || writer.contains("soft") || run.has_landed_late == real.has_landed_late)
+                        && (!has_looked || run.has_landed_late == real.has_landed_late)
                 };
                 compared += 1;
                 if !(0..SEEDS).map(simulate).any(agrees) {
@@ -128,4 +127,102 @@ fn the_late_write_of_a_killed_vm_gets_its_cause_and_an_advice_that_helps() {
     std::fs::write(folder.join("off.toml"), file.replace("'500s'}", "'500s'},{at='590s',host='B',do='power-loss'}"))
         .unwrap();
     run(&folder, "simulate off.toml --seeds 10", 0);
+}
+
+#[test]
+fn a_failed_write_lands_after_the_failover_unless_its_host_goes_down() {
+    let (folder, file) = (folder("nfs-failed-write"), read(&root().join("tests/data/served/failed-write-lands.toml")));
+    std::fs::write(folder.join("my.toml"), &file).unwrap();
+    let has = [
+        "A write of vm1 failed on host B",
+        "vm1 ended on host B",
+        "That failed write reached the disk",
+        "A13",
+        "cannot take back a write",
+        "power its old host off",
+    ];
+    assert_has(&run(&folder, "simulate my.toml --seed 0", 1), &has);
+    run(&folder, "simulate my.toml --seed 0 --set io=threads,timeo=400", 1);
+    for setting in ["failed_writes=vanish", "outage=60s", "vers=4.2", "hard=true"] {
+        run(&folder, &format!("simulate my.toml --seeds 5 --set {setting}"), 0);
+    }
+    std::fs::write(folder.join("off.toml"), file + "[[event]]\nat = '590s'\nhost = 'B'\ndo = 'power-loss'").unwrap();
+    run(&folder, "simulate off.toml --seeds 5", 0);
+}
+
+/// The seconds at which something happened after the restart of a server, which was back at 120 s.
+#[derive(Debug, Default)]
+struct AfterRestart {
+    starts: Vec<u64>,
+    pauses: Vec<u64>,
+    grants: Vec<u64>,
+    writes: Vec<u64>,
+}
+
+impl Sink for AfterRestart {
+    fn event(&mut self, at: Instant, event: &Event) {
+        let list = match event {
+            Event::CpusRun { .. } => &mut self.starts,
+            Event::CpusStop { .. } => &mut self.pauses,
+            Event::UseBegins { .. } => &mut self.grants,
+            Event::GuestLanded { .. } => &mut self.writes,
+            _ => return,
+        };
+        list.extend((at.0 / 1_000_000).checked_sub(120));
+    }
+}
+
+fn restart(version: &str, users: &str, events: &str) -> String {
+    format!(
+        "cluster.hosts = 2\nrun = {{ duration = '300s', heal = false }}\n{users}\n\
+         storage = [{{ kind = 'nfs', vers = '{version}', server = 'restarts', grace = '90s' }}]\n\
+         event = [{{ at = '100s', do = 'cut', lasts = '20s' }}, {events}]"
+    )
+}
+
+fn after_restart(text: &str, seed: u64) -> AfterRestart {
+    let (scenario, mut seen) = (Scenario::parse("nfs", "nfs.toml", text).unwrap(), AfterRestart::default());
+    let report = RunRequest::of(&Case::new(&scenario, ProfileName::Hardened, seed)).sink(&mut seen).run();
+    assert!(report.outcome.verdict.holds() && !report.harm.has_lost_leases, "{text}");
+    seen
+}
+
+#[test]
+fn a_start_and_an_acquire_wait_as_long_as_the_recorded_open() {
+    let record = root().join("real/cluster/measurements/nfs/restarts-20-grace.json");
+    let session: Session = serde_json::from_value(json(&record)).unwrap();
+    let start = "{ at = '121s', host = 'A', do = 'start-vm' }";
+    let acquire = "{ at = '90s', host = 'A', do = 'spawn' }, { at = '121s', host = 'A', do = 'acquire' }";
+    for version in ["3", "4.2"] {
+        let real = first(&session, "opened", version).unwrap() - first(&session, "over", "").unwrap();
+        for (users, events) in [
+            ("vm = [{ external = true }]", start),
+            ("vm = [{ external = true, lease = 'R1' }]", start),
+            ("workload.processes = 0", acquire),
+        ] {
+            let runs = (0..10).map(|seed| after_restart(&restart(version, users, events), seed));
+            let errors = runs.map(|run| [run.grants, run.starts].concat()[0].abs_diff(real)).collect::<Vec<_>>();
+            assert!(
+                errors.iter().min() <= Some(&TOLERANCE) && errors.iter().max() <= Some(&15),
+                "{version} {users}: {errors:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_migration_waits_for_the_grace_period() {
+    let migration = |at| {
+        let event = format!("{{ at = '{at}s', host = 'A', do = 'migrate-vm', to = 'B', lasts = '40s' }}");
+        restart("4.2", "vm = [{ lease = 'R1' }]", &event)
+    };
+    for at in [110, 140] {
+        let run = after_restart(&migration(at), 0);
+        assert!(run.pauses[0] >= 130 && run.starts[0] <= run.pauses[0] + 2 && run.writes[0] <= 11, "{run:?}");
+    }
+    // This target has opened the disk before the restart. So the VM stops, and then waits for its lease.
+    let (run_of_early, folder) = (after_restart(&migration(95), 0), folder("nfs-grace"));
+    assert!(run_of_early.pauses[0] < 20 && run_of_early.starts[0] >= 90, "{run_of_early:?}");
+    std::fs::write(folder.join("my.toml"), migration(95)).unwrap();
+    assert_has(&run(&folder, "simulate my.toml --seed 0", 0), &["the end of its grace period"]);
 }

@@ -34,6 +34,17 @@ fn three_commands_say_what_happens_if_the_server_of_the_hosted_engine_dies() {
 }
 
 #[test]
+fn a_vm_whose_lease_no_status_shows_stays_on_its_host() {
+    let folder = folder("served-paused");
+    let [status, lease] = ["node1.status", "lease.xml"].map(|it| read(&root().join("tests/data/served").join(it)));
+    std::fs::write(folder.join("node1.status"), status.split("\nr ").next().unwrap()).unwrap();
+    let definition = format!("<domain type='kvm'>\n<name>desk</name>\n<devices>\n{lease}</devices>\n</domain>\n");
+    std::fs::write(folder.join("desk.xml"), definition).unwrap();
+    let text = run(&folder, "scenario import node1.status desk.xml", 0);
+    assert_has(&text, &["The VM desk runs on node1", "The VM HostedEngine runs on node1"]);
+}
+
+#[test]
 fn a_cut_for_all_hosts_beside_a_power_loss_gets_the_same_story() {
     let text = run(&folder("served-by-hand"), "simulate ROOT/tests/data/served/server-dies.toml --seed 0", 0);
     assert_has(&text, &STRANDED);
@@ -66,6 +77,40 @@ fn a_path_works_when_its_server_is_back_and_its_own_cut_is_over() {
             RunRequest::of(&Case::new(&scenario, ProfileName::Hardened, 0)).sink(&mut seen).run();
             assert_eq!(seen.0, changes, "{text}");
         }
+    }
+}
+
+#[test]
+fn a_revoked_host_has_its_storage_when_it_has_registered_and_the_server_is_back() {
+    for (at, lasts, changes) in
+        [(110, 40, &[100][..]), (110, 10, &[100, 120, 130]), (90, 20, &[110, 130]), (90, 50, &[])]
+    {
+        let text = format!(
+            "cluster.hosts = 2\nstorage = [{{ served_by = 'A' }}]\nrun = {{ duration = '200s', heal = false }}\n\
+             event = [{{ at = '100s', host = 'A', do = 'power-loss', lasts = '30s' }}, \
+             {{ at = '{at}s', host = 'B', do = 'revoke', lasts = '{lasts}s' }}]"
+        );
+        let (scenario, mut seen) = (Scenario::parse("s", "s.toml", &text).unwrap(), Changes(Vec::new()));
+        let report = RunRequest::of(&Case::new(&scenario, ProfileName::Hardened, 0)).sink(&mut seen).run();
+        assert!(report.outcome.verdict.holds(), "{text}");
+        assert_eq!(seen.0, changes, "{text}");
+    }
+}
+
+#[test]
+fn a_served_storage_that_nothing_uses_is_in_no_step_and_no_advice() {
+    let folder = folder("served-idle");
+    for lockspaces in ["{}", "{}, { storage = 'iso' }"] {
+        let text = format!(
+            "cluster.hosts = 2\nstorage = [{{}}, {{ name = 'iso', served_by = 'A' }}]\nlockspace = [{lockspaces}]\n\
+             vm = [{{ lease = 'R1' }}]\nrun.duration = '400s'\nexpect.max_downtime = '100s'\n\
+             event = [{{ at = '100s', host = 'A', do = 'power-loss', lasts = '250s' }}]"
+        );
+        std::fs::write(folder.join("my.toml"), text).unwrap();
+        let steps = unwrapped(&run(&folder, "simulate my.toml --seed 0", 1));
+        assert_has(&steps, &["no lease and no VM uses that storage"]);
+        let all = steps + &unwrapped(&run(&folder, "what-if my.toml --sweep io_timeout=10,20 --seeds 1", 0));
+        assert!(["lost their storage", "lost its", STRANDED[2]].iter().all(|words| !all.contains(words)), "{all}");
     }
 }
 
@@ -104,4 +149,48 @@ fn doctor_gives_no_all_clear_for_what_it_has_not_seen_or_cannot_judge() {
     std::fs::write(folder.join("mounts"), "Welcome to kvm1!\n".to_owned() + &read(&cases.join("stray-line/mounts")))
         .unwrap();
     assert_has(&run(&folder, "doctor .", 3), &["mounts: doctor does not understand it"]);
+}
+
+#[test]
+fn doctor_and_the_import_know_a_server_by_its_other_names() {
+    let (folder, status) = (folder("served-names"), read(&root().join("tests/data/served/node1.status")));
+    let with_server =
+        |name: &str| status.replace("mnt/node1.example.org", "mnt/node1").replace("mnt/node1", &format!("mnt/{name}"));
+    let long = status.replace("mnt/node", "mnt/ovirt-node0").replace(".node1.exam\n", ".ovirt-node\n");
+    let sites = status.replace("node2.example", "nas.a").replace("node3.example", "nas.b");
+    for (file, text, code, hosts, words) in [
+        ("node1.status", with_server("localhost"), 1, 3, "What if node1 dies?"),
+        ("node1.status", with_server("127.0.0.1"), 1, 3, "What if node1 dies?"),
+        ("node1.status", with_server("node1-storage"), 3, 3, "node1 serves node1-storage:/engine, as their"),
+        ("ovirt-node01.status", long.clone(), 1, 3, "What if ovirt-node dies?"),
+        ("status.txt", long, 3, 3, "ovirt-node serves ovirt-node01:/engine, as their"),
+        ("node1.status", sites, 1, 1, "No host serves nas.b.org:/vms"),
+    ] {
+        std::fs::write(folder.join(file), text).unwrap();
+        assert_has(&run(&folder, &format!("doctor {file}"), code), &["nothing fails over"]);
+        let text = run(&folder, &format!("scenario import {file}"), 0);
+        assert!(text.contains(words) && text.matches("[[host]]").count() == hosts, "{text}");
+        let anonymous = run(&folder, &format!("scenario import {file} --anonymise"), 0);
+        assert!(!anonymous.contains("node") && !anonymous.contains(".org"), "{anonymous}");
+    }
+}
+
+#[test]
+fn doctor_misses_neither_the_mount_of_the_disks_nor_that_of_the_leases() {
+    let folder = folder("served-mounts");
+    let leases = "nas:/l /leases nfs rw,vers=3,soft,timeo=190,retrans=7 0 0\n";
+    let disks = "nas:/d /var/lib/libvirt/images nfs rw,vers=3,soft,timeo=100,retrans=3 0 0\n";
+    for (second, mounts, code, words) in [
+        (19, format!("{leases}{disks}"), 1, "leases or disks of VMs"),
+        (19, leases.replace("/leases", "/other"), 3, "none of the listed mounts"),
+        (19, format!("Welcome\n{leases}"), 3, "proc_mounts: doctor does not understand it"),
+        (10, leases.to_owned(), 0, "give that to those with 10"),
+    ] {
+        let status = format!(
+            "daemon a\n    use_watchdog=1\ns A:1:/leases/a:0\n    io_timeout=19\ns B:1:/leases/b:0\n    io_timeout={second}\n"
+        );
+        std::fs::write(folder.join("status"), status).unwrap();
+        std::fs::write(folder.join("proc_mounts"), mounts).unwrap();
+        assert_has(&run(&folder, "doctor .", code), &[words]);
+    }
 }

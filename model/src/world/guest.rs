@@ -36,6 +36,8 @@ pub(super) struct Guests {
     writes: BTreeMap<u64, GuestWrite>,
     /// The machines that SIGKILL ends although their writes are in flight.
     pub(super) killable: Vec<Process>,
+    /// The machines whose writes stay in flight when they fail on a path that hangs.
+    with_strays: Vec<Process>,
     /// The number that the next write gets.
     next: u64,
 }
@@ -60,6 +62,15 @@ struct GuestWrite {
     landed: bool,
     /// The latest time at which the write may land, if its host has gone down. `None`: the write is no ghost.
     ghost: Option<Instant>,
+    /// Whether the write has failed, and can still land: see [`sim_disk::IoFault::AfterError`].
+    is_stray: bool,
+}
+
+impl GuestWrite {
+    /// Whether its writer is still to learn its result.
+    fn is_awaited(&self) -> bool {
+        self.ghost.is_none() && !self.is_stray
+    }
 }
 
 impl Guests {
@@ -70,7 +81,7 @@ impl Guests {
     }
 
     pub(super) fn has_write_of(&self, host: Host, writer: Writer) -> bool {
-        self.writes.values().any(|write| (write.host, write.writer, write.ghost) == (host, writer, None))
+        self.writes.values().any(|write| (write.host, write.writer) == (host, writer) && write.is_awaited())
     }
 
     /// Whether a write of any guest of the host is in flight, be it a ghost or not.
@@ -91,7 +102,7 @@ impl World {
     pub fn write_of_guest(&self, host: Host, process: Process) -> Option<u64> {
         let mut writes = self.guests.writes.iter();
         writes
-            .find(|(_, write)| (write.host, write.writer, write.ghost) == (host, Writer::Guest(process), None))
+            .find(|(_, write)| (write.host, write.writer) == (host, Writer::Guest(process)) && write.is_awaited())
             .map(|(number, _)| *number)
     }
 
@@ -166,13 +177,17 @@ impl World {
                 let path = self.path_of_write(in_flight)?;
                 // Only a write that a guest waits for can fail, and only on a path that is not open.
                 match path {
-                    _ if in_flight.ghost.is_some() => Err(Illegal::SoAlready),
+                    _ if !in_flight.is_awaited() => Err(Illegal::SoAlready),
                     PathState::Open => Err(Illegal::SoAlready),
                     PathState::Hung | PathState::Failing(_) | PathState::Gone => Ok(FREE),
                 }
             }
             Action::GuestLost { host, write } => {
-                self.guest_write(host, write)?.ghost.map(|_| FREE).ok_or(Illegal::NoGhost)
+                if self.guest_write(host, write)?.is_awaited() {
+                    Err(Illegal::NoGhost)
+                } else {
+                    Ok(FREE)
+                }
             }
             _ => unreachable!("{action:?} is for another component"),
         }
@@ -219,8 +234,8 @@ impl World {
                 let in_flight = self.guests.writes.get_mut(&write).expect("it was found under way");
                 in_flight.landed = true;
                 let GuestWrite { writer, copy, ghost, .. } = *in_flight;
-                // No guest waits for the result of a ghost, so it ends here.
-                if ghost.is_some() {
+                // No guest waits for the result of a ghost or a stray write, so it ends here.
+                if !in_flight.is_awaited() {
                     self.guests.writes.remove(&write);
                 }
                 // The guest writes the number of its copy into the machine's sector.
@@ -238,6 +253,9 @@ impl World {
             Action::GuestDone { host, write } | Action::GuestFails { host, write } => {
                 let failed = matches!(action, Action::GuestFails { .. });
                 let in_flight = self.guests.writes.remove(&write).expect("it was found under way");
+                if failed && self.outlives_its_failure(&in_flight) {
+                    self.guests.writes.insert(write, GuestWrite { is_stray: true, ..in_flight });
+                }
                 let stage = if failed { WriteStage::Failed } else { WriteStage::Done };
                 match in_flight.writer {
                     Writer::Guest(process) => Event::GuestTold { host, process, write, failed },
@@ -258,7 +276,9 @@ impl World {
     pub(super) fn issue_write(&mut self, host: Host, writer: Writer, copy: u32, sink: &mut dyn Sink) {
         let write = self.guests.next;
         self.guests.next += 1;
-        self.guests.writes.insert(write, GuestWrite { host, writer, copy, landed: false, ghost: None });
+        self.guests
+            .writes
+            .insert(write, GuestWrite { host, writer, copy, landed: false, ghost: None, is_stray: false });
         let event = match writer {
             Writer::Guest(process) => Event::GuestWrites { host, process, write },
             Writer::Lock(lock) => Event::VolumeWrite { host, lock, write, stage: WriteStage::Issued },
@@ -267,14 +287,14 @@ impl World {
     }
 
     /// Turns the writes of guests into ghosts when their host has gone down, and sends the explorer a notice of each
-    /// new ghost. Forgets writes that have already landed.
+    /// new ghost. Forgets writes that have already landed, and stray ones, which only that host could send.
     pub(super) fn turn_guest_writes_into_ghosts(&mut self, host: Host, sink: &mut dyn Sink) {
         // Beyond the fault model, a ghost may land at any time.
         let until = match self.limits.within_fault_model {
             true => self.now.after_micros(RECEIVED),
             false => Instant::NEVER,
         };
-        self.guests.writes.retain(|_, write| write.host != host || !write.landed);
+        self.guests.writes.retain(|_, write| write.host != host || !write.landed && !write.is_stray);
         for (number, write) in self.guests.writes.iter_mut().filter(|(_, write)| write.host == host) {
             if write.ghost.is_none() {
                 write.ghost = Some(until);
@@ -286,9 +306,26 @@ impl World {
     /// Lets SIGKILL end the machines on some disks although their writes are in flight. These stay so.
     #[doc(hidden)]
     pub fn with_killable_writes(mut self, is_such: impl Fn(usize) -> bool) -> World {
-        let machines = (0..).zip(&self.setup.vms).filter(|(_, vm)| is_such(vm.place.disk.0.into()));
-        self.guests.killable = machines.map(|(index, _)| Process(index)).collect();
+        self.guests.killable = self.machines_on(is_such);
         self
+    }
+
+    /// Lets the writes of the machines on some disks stay in flight when they fail on a path that hangs.
+    #[doc(hidden)]
+    pub fn with_stray_writes(mut self, is_such: impl Fn(usize) -> bool) -> World {
+        self.guests.with_strays = self.machines_on(is_such);
+        self
+    }
+
+    fn machines_on(&self, is_such_disk: impl Fn(usize) -> bool) -> Vec<Process> {
+        let machines = (0..).zip(&self.setup.vms).filter(|(_, vm)| is_such_disk(vm.place.disk.0.into()));
+        machines.map(|(index, _)| Process(index)).collect()
+    }
+
+    fn outlives_its_failure(&self, write: &GuestWrite) -> bool {
+        matches!(write.writer, Writer::Guest(vm) if self.guests.with_strays.contains(&vm))
+            && !write.landed
+            && self.path_of_write(write) == Ok(PathState::Hung)
     }
 
     fn check_is_machine(&self, host: Host, process: Process) -> Result<(), Illegal> {

@@ -1,19 +1,25 @@
 //! Notices when a run breaks an assumption that no daemon can keep, and has the rule by which an operator keeps it.
 
+use super::late_write::VmWrite;
+use super::suspicion::Suspicion;
 use super::{Advice, Subject};
 use lease_core::api::{DiskId, Request, Setting};
-use model::history::{Property, Violation};
+use model::history::{Property, Symptom, Violation};
 use model::setup::{Host, Process, ResourceIx, Setup};
 use model::{Action, Event, Instant};
+use scenarios::Verdict;
 use sim_disk::IoId;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What has happened against an assumption of docs/concepts/fault-model.md. The value is its number.
+/// What has happened against an assumption of docs/concepts/fault-model.md. The value is its number,
+/// except for the writes of VMs.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 #[non_exhaustive]
 pub enum BrokenAssumption {
     /// A write of a VM has landed after the end of its process. That has no number, because it is no I/O of sanlock.
     WriteOutlivedVm = 0,
+    /// A write of a VM has landed after it had failed. That breaks A13, as [`Self::StrayWrite`] does.
+    FailedWriteOfVm = 1,
     /// A write has landed after its host had booted and used the disk again.
     WriteOutlivedBoot = 7,
     /// A write has landed after its answer.
@@ -31,6 +37,9 @@ impl BrokenAssumption {
             Self::WriteOutlivedVm => {
                 return "No lease prevents this: the mount kept a write of a killed VM, and sent it later.".to_owned();
             }
+            Self::FailedWriteOfVm => {
+                return "No lease prevents this: the soft mount sent a write that had failed. That breaks assumption A13.".to_owned();
+            }
             Self::WriteOutlivedBoot => "a write from before a reset reached the disk when its host used the disk again",
             Self::StrayWrite => "a write reached the disk after sanlock had had its answer",
             Self::LateFormat => "an old write formatted a lease of an index when another host had taken that lease",
@@ -41,7 +50,9 @@ impl BrokenAssumption {
 
     pub(super) fn advice(self) -> Advice {
         match self {
-            Self::WriteOutlivedVm => Advice::new("End the old writes", explain::settings::NFS_3_LATE_WRITES, None),
+            Self::WriteOutlivedVm | Self::FailedWriteOfVm => {
+                Advice::new("End the old writes", explain::settings::NFS_3_LATE_WRITES, None)
+            }
             Self::WriteOutlivedBoot => Advice::new(
                 "Let a host wait after a reset",
                 "It must not join a lockspace until 8 io_timeouts and the watchdog's timeout have passed (140 s by default), \
@@ -87,10 +98,11 @@ pub(super) struct Assumptions {
     taken: BTreeMap<ResourceIx, Instant>,
     declared: BTreeSet<Host>,
     undeclared_children: BTreeSet<Host>,
-    /// The writes of guests that are in flight, each with its process and whether that has ended.
-    of_guests: BTreeMap<u64, ((Host, Process), bool)>,
-    outlived_vms: BTreeSet<Process>,
-    of_leases: BTreeMap<ResourceIx, BrokenAssumption>,
+    /// The writes of guests that are in flight or have failed.
+    of_guests: BTreeMap<u64, VmWrite>,
+    /// The last write of each VM that has landed after its failure or after the end of its copy, and when it did.
+    late_writes: BTreeMap<Process, (VmWrite, Instant)>,
+    of_leases: BTreeMap<ResourceIx, Suspicion>,
 }
 
 impl Assumptions {
@@ -108,26 +120,42 @@ impl Assumptions {
                     return;
                 };
                 self.last_landed = Some(write.issued);
+                let suspicion = self.of_leases.entry(lease).or_default();
+                suspicion.add_write(offset, write.issued);
                 if write.is_answered {
-                    self.of_leases.insert(lease, BrokenAssumption::StrayWrite);
+                    suspicion.raise(BrokenAssumption::StrayWrite);
                 } else if self.boots.get(&host).is_some_and(|(booted, has_read)| *has_read && write.issued < *booted) {
-                    self.of_leases.insert(lease, BrokenAssumption::WriteOutlivedBoot);
+                    suspicion.raise(BrokenAssumption::WriteOutlivedBoot);
                 }
             }
-            Event::GuestWrites { host, process, write } => _ = self.of_guests.insert(write, ((host, process), false)),
+            Event::GuestWrites { host, process, write } => {
+                self.of_guests.insert(write, VmWrite { host, vm: process, failed: None, ended: None });
+            }
             Event::Ended { host, process } => {
-                self.of_guests.values_mut().for_each(|(writer, has_ended)| *has_ended |= *writer == (host, process));
+                for write in self.of_guests.values_mut().filter(|write| (write.host, write.vm) == (host, process)) {
+                    write.ended.get_or_insert(at);
+                }
+            }
+            Event::GuestTold { write, failed: true, .. } => {
+                self.of_guests.entry(write).and_modify(|write| write.failed = Some(at));
             }
             Event::GuestTold { write, .. } | Event::GuestLost { write, .. } => _ = self.of_guests.remove(&write),
             Event::GuestLanded { process, write, ghost, .. } => {
-                let has_ended = self.of_guests.remove(&write).is_some_and(|(_, has_ended)| has_ended);
-                self.outlived_vms.extend((has_ended && !ghost).then_some(process));
+                let late =
+                    self.of_guests.remove(&write).filter(|write| !ghost && write.failed.or(write.ended).is_some());
+                self.late_writes.extend(late.map(|write| (process, (write, at))));
             }
-            Event::UseBegins { resource, .. } => _ = self.taken.insert(resource, at),
+            Event::UseBegins { host, process, resource, lver, mode } => {
+                self.taken.insert(resource, at);
+                self.of_leases.entry(resource).or_default().add_user((host, process), lver, mode);
+            }
+            Event::UseEnds { host, process, resource, .. } => {
+                self.of_leases.entry(resource).or_default().remove_user((host, process));
+            }
             Event::Overwritten { resource, .. }
                 if setup.pool.is_none() && self.last_landed < self.taken.get(&resource).copied() =>
             {
-                self.of_leases.insert(resource, BrokenAssumption::LateFormat);
+                self.of_leases.entry(resource).or_default().raise(BrokenAssumption::LateFormat);
             }
             Event::Told {
                 host,
@@ -150,23 +178,34 @@ impl Assumptions {
         }
     }
 
+    /// Returns the late write of a VM whose landing is the violation of a run.
+    pub(super) fn late_write_behind(&self, verdict: &Verdict) -> Option<VmWrite> {
+        if let Verdict::Violated(violation) = verdict { self.late_write(violation) } else { None }
+    }
+
+    fn late_write(&self, violation: &Violation) -> Option<VmWrite> {
+        let Some(Subject::Machine(vm)) = violation.subject else { return None };
+        let (write, landed) = *self.late_writes.get(&vm)?;
+        (violation.symptom == Symptom::TwoCopiesWrite && landed == violation.at).then_some(write)
+    }
+
     /// Returns the assumption that was broken for the lease or for a host of this violation, if there is one.
     pub(super) fn behind(&self, violation: &Violation, setup: &Setup) -> Option<BrokenAssumption> {
+        if let Some(write) = self.late_write(violation) {
+            return Some(match write.failed {
+                Some(_) => BrokenAssumption::FailedWriteOfVm,
+                None => BrokenAssumption::WriteOutlivedVm,
+            });
+        }
         let lease = match violation.subject {
             Some(Subject::Lease(lease)) => Some(lease),
-            Some(Subject::Machine(vm))
-                if matches!(violation.property, Property::OneCopy | Property::Image)
-                    && self.outlived_vms.contains(&vm) =>
-            {
-                return Some(BrokenAssumption::WriteOutlivedVm);
-            }
             Some(Subject::Machine(vm)) if violation.property != Property::Up => setup.vms[usize::from(vm.0)].lease,
             _ => None,
         };
         let has_child = matches!(violation.property, Property::Exclusion | Property::Deadline)
             && violation.hosts.iter().any(|host| self.undeclared_children.contains(host));
         lease
-            .and_then(|lease| self.of_leases.get(&lease).copied())
+            .and_then(|lease| self.of_leases.get(&lease)?.behind(violation.property))
             .or(has_child.then_some(BrokenAssumption::UndeclaredChild))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::facts::{Fact, Kind};
 use super::observer::RunRecord;
-use super::{Advice, Finding, Names, State, Subject};
+use super::{Advice, Finding, Names, SECOND, State, Subject};
 use lease_core::api::DiskId;
 use model::setup::{Host, Process};
 use model::{Action, Event, Instant};
@@ -37,7 +37,12 @@ pub(super) fn explain(finding: &mut Finding, case: &Case<'_>, record: &RunRecord
     for &(disk, from, to) in &record.total_outages.all {
         let server = case.scenario.server(disk.0.into());
         let has_gone_with_host = record.spans.iter().any(|span| {
-            (span.state, span.from) == (State::Off, from) && server.is_none_or(|server| server == span.host)
+            // A cut stands for a server only if it lasts as long as the host is off, or delays the failover.
+            let is_long = || {
+                let wait = case.setup.hosts[usize::from(span.host.0)].config.dead_age(case.setup.longest_io_timeout());
+                to >= span.to.min(from.after_micros(wait * SECOND))
+            };
+            (span.state, span.from) == (State::Off, from) && server.map_or_else(is_long, |server| server == span.host)
         });
         // A VM that has only waited for a while did not need to fail over.
         let is_down = |vm: &Process| {
@@ -66,6 +71,20 @@ pub(super) fn explain(finding: &mut Finding, case: &Case<'_>, record: &RunRecord
         finding.steps.sort_by_key(Fact::order);
     }
     !told.is_empty()
+}
+
+/// Names the first grace period of an NFS server at whose end something was down.
+pub(super) fn grace_period(case: &Case<'_>, record: &RunRecord) -> Option<String> {
+    record.total_outages.all.iter().filter(|(.., back)| *back < record.end).find_map(|&(disk, _, back)| {
+        let end = back.after_micros(case.scenario.mount(disk.0.into())?.wait_to_open()?.low).min(record.end);
+        record.harm.downtimes.iter().any(|down| (down.from..=down.to).contains(&end)).then(|| {
+            format!(
+                "The NFS server was back at {}, but starts of VMs and requests for leases had to wait for the end of \
+                 its grace period.",
+                record.clock.time(back)
+            )
+        })
+    })
 }
 
 fn of_vms(case: &Case<'_>, vms: &[Process], storage: &str) -> Option<String> {

@@ -7,11 +7,13 @@ use crate::reader::{BadScenario, Reader};
 use std::fmt;
 
 /// The keys of `[[storage]]` that describe a mount.
-const KEYS: [&str; 7] = ["timeo", "retrans", "soft", "hard", "vers", "server", "io"];
+const KEYS: [&str; 8] = ["timeo", "retrans", "soft", "hard", "vers", "server", "io", "failed_writes"];
 /// The unit of `timeo`, in microseconds.
 const TENTH: u64 = 100_000;
 /// With NFS 4, a connection outlasts a silent server by the server's lease time. Linux's server has 90 s.
 const CONNECTION_MICROS: u64 = 90_000_000;
+/// A client repeats a refused open after growing pauses. The recorded one came 13 s after the grace period.
+const OPEN_RETRY_MICROS: u64 = 15_000_000;
 
 /// What the server does during a cut.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -33,6 +35,9 @@ pub struct Mount {
     server: Server,
     /// Whether QEMU has `io='threads'`, and not `io='native'`.
     has_threads: bool,
+    /// The keys `failed_writes` and `grace`, whether or not they fit the other options.
+    keeps_failed_writes: bool,
+    grace: Option<Range>,
 }
 
 impl Mount {
@@ -40,7 +45,16 @@ impl Mount {
     pub const VDSM: Mount = Mount::soft(100, 3);
 
     pub const fn soft(timeo: u32, retrans: u32) -> Mount {
-        Mount { timeo, retrans, is_soft: true, is_version_4: false, server: Server::Unreachable, has_threads: false }
+        Mount {
+            timeo,
+            retrans,
+            is_soft: true,
+            is_version_4: false,
+            server: Server::Unreachable,
+            has_threads: false,
+            keeps_failed_writes: false,
+            grace: None,
+        }
     }
 
     pub const fn hard(timeo: u32, retrans: u32) -> Mount {
@@ -83,6 +97,26 @@ impl Mount {
         self.has_threads && !self.is_version_4
     }
 
+    /// Whether a VM's write that has failed in an outage lands when that is over.
+    pub fn lets_failed_writes_land(self) -> bool {
+        self.keeps_failed_writes && self.can_keep_failed_writes()
+    }
+
+    /// NFS 4 fails a write only after it has closed the connection that had the write.
+    pub(crate) fn can_keep_failed_writes(self) -> bool {
+        self.is_soft && !self.is_version_4
+    }
+
+    /// Returns for how long after the end of a cut a host cannot open a file. `None`: there is no grace period.
+    pub fn wait_to_open(self) -> Option<Range> {
+        let grace = self.grace.filter(|grace| grace.high > 0 && self.can_have_grace())?;
+        Some(Range { high: grace.high + OPEN_RETRY_MICROS, ..grace })
+    }
+
+    pub(crate) fn can_have_grace(self) -> bool {
+        self.is_version_4 && self.server == Server::Restarts
+    }
+
     /// Whether it has only what `mount -o` takes, so that a cut drops all packets.
     pub fn is_plain(self) -> bool {
         self.server == Server::Unreachable && !self.has_threads
@@ -104,6 +138,8 @@ impl Mount {
         let servers = [("unreachable", Server::Unreachable), ("hangs", Server::Hangs), ("restarts", Server::Restarts)];
         let server = table.word("server", &servers)?.map_or(Server::Unreachable, |found| found.value);
         let has_threads = table.word("io", &[("native", false), ("threads", true)])?.is_some_and(|found| found.value);
+        let failed_writes = table.word("failed_writes", &[("vanish", false), ("land", true)])?;
+        let grace = table.durations("grace")?.map(|found| found.value);
         let Some((key, at)) = stated else { return Ok(None) };
         if !is_nfs {
             return Err(table.error(at, key, "kind = \"nfs\"", "another kind"));
@@ -121,6 +157,8 @@ impl Mount {
             is_version_4: version.is_some_and(|found| found.value),
             server,
             has_threads,
+            keeps_failed_writes: failed_writes.is_some_and(|found| found.value),
+            grace,
         }))
     }
 }

@@ -556,11 +556,30 @@ impl Scenario {
         extras_of(self).reconnects.get(storage)
     }
 
-    /// Returns the host that serves a storage. `None`: no host does.
+    /// Returns the host that serves a storage. `None`: no host does, or nothing uses the storage.
     #[doc(hidden)]
     #[inline]
     pub fn server(&self, storage: usize) -> Option<model::setup::Host> {
-        extras_of(self).servers.get(storage)
+        extras_of(self).servers.get(storage).filter(|_| self.uses_storage(storage))
+    }
+
+    /// Whether the loss of a storage can matter: it has the disk of a VM, or a lockspace that something needs.
+    pub(crate) fn uses_storage(&self, storage: usize) -> bool {
+        // These can make a host depend on a lockspace that has no lease.
+        let may_need_any = !self.lvm.is_empty()
+            || self.faults.get(Fault::Used).is_some()
+            || self.script.iter().any(|event| {
+                matches!(event.command, Command::Admin(_) | Command::Ask(..) | Command::Fault(Fault::Used))
+            });
+        let is_needed = |lockspace: u8| {
+            self.resources.iter().any(|resource| resource.lockspace == lockspace)
+|| self.indices.iter().any(|index| index.lockspace == lockspace)
+// The manager starts a VM without a lease only on a host that has joined the first lockspace.
+|| lockspace == 0 && self.vms.iter().any(|vm| vm.lease.is_none())
+        };
+        let mut lockspaces = (0..).zip(&self.lockspaces).filter(|(_, plan)| usize::from(plan.storage) == storage);
+        self.vms.iter().any(|vm| usize::from(vm.storage) == storage)
+            || lockspaces.any(|(index, _)| may_need_any || is_needed(index))
     }
 
     /// Changes what [`Scenario::reconnect`] returns, but not the text.

@@ -104,6 +104,8 @@ impl<'a> Case<'a> {
             .with_registered_requests(extras_of(self.scenario).asks_on_registered)
             .with_vm_disks(self.scenario.lvm.vm_disks())
             .with_killable_writes(|disk| self.scenario.mount(disk).is_some_and(|mount| mount.lets_writes_outlive()))
+            .with_stray_writes(|disk| self.scenario.mount(disk).is_some_and(|mount| mount.lets_failed_writes_land()))
+            .with_servers(|disk| self.scenario.server(disk))
             .with_external(self.external())
     }
 

@@ -118,6 +118,15 @@ pub trait Actors: Sized {
     fn react(cx: &mut Context<'_, Self>);
 }
 
+/// A cut of one path that has not ended.
+#[derive(Clone)]
+pub(crate) struct LastingCut {
+    pub(crate) path: (Host, lease_core::api::DiskId),
+    pub(crate) state: sim_disk::PathState,
+    /// `None`: only a repair ends the cut.
+    pub(crate) end: Option<Entry>,
+}
+
 /// One run in progress: its case, its world, its queue, and the states of its actors.
 #[derive(Clone)]
 pub struct Context<'a, A> {
@@ -148,8 +157,12 @@ pub struct Context<'a, A> {
     pub(crate) scripted: Fired,
     /// The scheduled ends of lasting faults.
     pub(crate) undos: Vec<(Entry, Undo)>,
+    /// In the order in which they began.
+    pub(crate) cuts: Vec<LastingCut>,
     /// The paths that hang only because the host that serves their storage is away.
     pub(crate) awaited_servers: std::collections::BTreeSet<(Host, lease_core::api::DiskId)>,
+    /// Until when each host can open no file of a storage that has restarted.
+    pub(crate) grace_ends: std::collections::BTreeMap<(Host, lease_core::api::DiskId), Instant>,
     pub(crate) disturbances: Disturbances,
     /// Empty until the scenario has ended.
     pub(crate) on_its_way: Vec<OnItsWay>,
@@ -193,7 +206,9 @@ impl<'a, A: Actors> Context<'a, A> {
             fired: Fired::NONE,
             scripted: Fired::NONE,
             undos: Vec::new(),
+            cuts: Vec::new(),
             awaited_servers: Default::default(),
+            grace_ends: Default::default(),
             disturbances: Disturbances::default(),
             on_its_way: Vec::new(),
             absent: None,

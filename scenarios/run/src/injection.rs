@@ -8,7 +8,7 @@ use crate::machines::{copies, vdsm};
 use crate::management::network::{LinkFault, Packet};
 use crate::management::{network, operator};
 use crate::messages::Reply;
-use crate::paths::{cut, mend, selected_disks, set_paths};
+use crate::paths::{FaultSource, cut, end_cut, on_registered, selected_disks, set_paths};
 use crate::queue::Entry;
 use crate::steps::{QueuedStep, Undo};
 use crate::{fencing, formatting, hosts, io_outcomes, lvm};
@@ -18,7 +18,9 @@ use model::action::Part;
 use model::setup::{Host, LockspaceIx, ResourceIx};
 use model::{Action, Illegal, Instant};
 use scenario_file::faults::{Fault, PlannedFault, Trigger};
+use scenario_file::origin::has_pinned_runs;
 use scenario_file::random::{Range, Signed};
+use scenario_file::scenario::Command;
 use scenario_file::vms::VmCommand;
 use sim_disk::PathState;
 use std::sync::Arc;
@@ -59,7 +61,7 @@ pub(crate) fn inject(cx: &mut Simulation<'_>, entry: Entry, fault: Fault) {
         cx.run_sink.exposure.aimed.count(fault);
     }
     if let Some(host) = draw_victim(cx, planned)
-        && inject_into(cx, fault, host, lasts).is_ok()
+        && inject_into(cx, FaultSource::Chance, fault, host, lasts).is_ok()
     {
         cx.fired.count(fault);
         cx.disturbances.note_fault(cx.now, lasts);
@@ -78,22 +80,28 @@ fn draw_victim(cx: &mut Simulation<'_>, planned: PlannedFault) -> Option<Host> {
 
 /// Injects a timed fault into a host. `lasts` is its duration in microseconds. Returns an error if the fault is
 /// impossible at the moment.
-pub(crate) fn inject_into(cx: &mut Simulation<'_>, fault: Fault, host: Host, lasts: u64) -> Result<(), Illegal> {
+pub(crate) fn inject_into(
+    cx: &mut Simulation<'_>,
+    source: FaultSource,
+    fault: Fault,
+    host: Host,
+    lasts: u64,
+) -> Result<(), Illegal> {
     match fault {
         // In these calls of `cut`, `None` means the paths to all disks.
-        Fault::CutOne => cut(cx, host, PathState::Hung, None, Some(lasts)),
+        Fault::CutOne => cut(cx, source, host, PathState::Hung, None, Some(lasts)),
         Fault::CutAll => {
             // The fault has happened if the paths of at least one host were cut.
             let mut any = Err(Illegal::SoAlready);
             for index in 0..cx.hosts.len() {
-                let cut = cut(cx, Host(index as u8), PathState::Hung, None, Some(lasts));
+                let cut = cut(cx, source, Host(index as u8), PathState::Hung, None, Some(lasts));
                 any = any.or(cut);
             }
             any
         }
         Fault::PathFails => {
             let gone = cx.dice.faults.one_in(4);
-            cut(cx, host, if gone { PathState::Gone } else { PathState::Failing(EIO) }, None, Some(lasts))
+            cut(cx, source, host, if gone { PathState::Gone } else { PathState::Failing(EIO) }, None, Some(lasts))
         }
         Fault::PowerLoss => hosts::power_loss(cx, host, Some(lasts)),
         Fault::Fence => {
@@ -267,7 +275,12 @@ pub(crate) fn fail_ios(cx: &mut Simulation<'_>, host: Host, write: bool, lasts: 
         return Err(Illegal::Off);
     }
     let until = lasts.map_or(Instant::NEVER, |lasts| cx.now.after_micros(lasts));
-    cx.hosts[usize::from(host.0)].refused_until[usize::from(write)] = until;
+    let (scenario, end) = (cx.case.scenario, &mut cx.hosts[usize::from(host.0)].refused_until[usize::from(write)]);
+    let is_scripted = || scenario.script.iter().any(|event| event.command == Command::Refuse { write });
+    // No later fault shortens one of the script, except in the pinned runs.
+    if until >= *end || !is_scripted() || has_pinned_runs(scenario) {
+        *end = until;
+    }
     Ok(())
 }
 
@@ -312,7 +325,10 @@ pub(crate) fn register(cx: &mut Simulation<'_>, host: Host) -> Result<(), Illega
     let mut must_wait = false;
     for disk in 0..cx.case.setup.disks.len() {
         match cx.act(Action::Register { host, disk: DiskId(disk as u8) }) {
-            Ok(()) => io_outcomes::retry_held(cx, host),
+            Ok(()) => {
+                on_registered(cx, host, DiskId(disk as u8));
+                io_outcomes::retry_held(cx, host);
+            }
             // The world says `Stalled` while an I/O of the host is in flight.
             Err(Illegal::Stalled) => must_wait = true,
             // The host has access to this disk already.
@@ -339,7 +355,7 @@ pub(crate) fn undo(cx: &mut Simulation<'_>, entry: Entry, undo: Undo) {
     // This fails if the fault has already ended, for example by a reboot. Then there is nothing left to do.
     let _ = match undo {
         Undo::Resume(host, part) => hosts::resume(cx, host, part),
-        Undo::Mend(host, only) => mend(cx, host, only),
+        Undo::Mend(host, only) => end_cut(cx, entry, host, only),
         Undo::Reconnect(host, disk) => set_paths(cx, host, Some(disk.0), PathState::Open),
         Undo::Register(host) => register(cx, host),
         Undo::MarkDead(host) => fencing::mark_dead(cx, host),
@@ -360,6 +376,7 @@ pub(crate) fn undo(cx: &mut Simulation<'_>, entry: Entry, undo: Undo) {
 /// Ends all stalls, path faults and revocations now, whether a random fault or the script began them, and declares the
 /// lockspaces of the fault `used` unused. Drops all scheduled ends of faults, so a pending rollback does not happen.
 pub(crate) fn undo_everything(cx: &mut Simulation<'_>) {
+    cx.cuts.clear();
     let mut used = Vec::new();
     for (entry, undo) in std::mem::take(&mut cx.undos) {
         cx.queue.remove(entry);

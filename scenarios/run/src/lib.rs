@@ -25,6 +25,7 @@ mod exposure;
 mod fencing;
 mod forbidden;
 mod formatting;
+mod grace;
 pub mod guided;
 pub(crate) mod hosted;
 pub(crate) mod hosts;

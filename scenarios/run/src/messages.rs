@@ -92,6 +92,8 @@ pub(crate) enum VmReport {
     Is(Report),
     /// The machine has ended normally.
     ShutDown,
+    /// The machine has ended, because it has migrated to that host.
+    MovedTo(Host),
 }
 
 /// What a person does at the manager.
@@ -106,6 +108,8 @@ pub(crate) enum Operation {
     MarkUnhealthy(Host, Instant),
     /// Asks for the start of a machine that is down.
     Run(Process),
+    /// Has a machine migrate to a host.
+    Migrate(Process, Host),
     /// The database is replaced by an old copy, in which each machine is on its first host.
     Restore {
         /// Whether `engine-backup` does it. Machines without a lease then count as shut down.

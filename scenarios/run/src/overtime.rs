@@ -164,7 +164,10 @@ impl Timers {
             12 * io_timeout + parameters.peer_fire_timeout.max(parameters.watchdog_fire_timeout)
         });
         let reconnects = (0..case.scenario.storages.len()).filter_map(|storage| case.scenario.reconnect(storage));
-        let of_sanlock = of_host.max().unwrap_or(0) * SECOND + reconnects.map(|time| time.high).max().unwrap_or(0);
+        let graces =
+            (0..case.scenario.storages.len()).filter_map(|storage| case.scenario.mount(storage)?.wait_to_open());
+        let of_sanlock =
+            of_host.max().unwrap_or(0) * SECOND + reconnects.chain(graces).map(|time| time.high).max().unwrap_or(0);
         Timers { of_sanlock, of_all: 2 * of_sanlock + timers_of_clients(case.scenario) }
     }
 }

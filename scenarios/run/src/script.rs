@@ -6,8 +6,9 @@ use crate::clients::{admins, commands, listing, notifications, processes};
 use crate::context::Phase;
 use crate::io_outcomes::Rule;
 use crate::management::operator;
+use crate::paths::FaultSource;
 use crate::queue::Entry;
-use crate::{disturbances, formatting, hosts, injection, lvm, slow_periods};
+use crate::{disturbances, formatting, grace, hosts, injection, lvm, slow_periods};
 use lease_core::api::{DiskId, Request};
 use lease_core::format::Name;
 use model::action::Part;
@@ -52,6 +53,12 @@ pub(crate) fn step(cx: &mut Simulation<'_>, entry: Entry, index: u16) {
     {
         return;
     }
+    if let Some(disk) = disk_to_open(cx, &event.command)
+        && (0..cx.hosts.len() as u8)
+            .any(|host| event.host.is_none_or(|own| own == host) && grace::postpones(cx, entry, Host(host), disk))
+    {
+        return;
+    }
     let mut result = Ok(());
     match event.host {
         Some(host) => result = run_and_count(cx, index, Host(host)),
@@ -92,6 +99,15 @@ pub(crate) fn step(cx: &mut Simulation<'_>, entry: Entry, index: u16) {
     }
 }
 
+/// Returns the storage on which a command joins or acquires. `None`: it does neither.
+fn disk_to_open(cx: &Simulation<'_>, command: &Command) -> Option<DiskId> {
+    let lockspace = match command {
+        Command::Join(lockspace) => LockspaceIx(*lockspace),
+        _ => cx.case.setup.lockspace_named(&lockspace_of_acquire(cx, command)?)?,
+    };
+    Some(cx.case.setup.lockspace(lockspace).place.disk)
+}
+
 /// Returns the lockspace in which a command acquires a lease. `None`: it is no acquire.
 fn lockspace_of_acquire(cx: &Simulation<'_>, command: &Command) -> Option<Name> {
     match command {
@@ -122,18 +138,18 @@ fn run_and_count(cx: &mut Simulation<'_>, index: u16, host: Host) -> Result<(), 
         cx.scripted.count(fault);
     }
     // The world may have refused all actions, so the event counts only if there was one. The commands listed here
-    // need no action, because they affect later ones. A cut and its end need none while the host reconnects.
+    // need no action, because they affect later ones. A cut and its end need none if the path does not change.
     let needs_no_action = matches!(
         event.command,
         Command::StartDaemon
-            | Command::Cut(..)
             | Command::Mend
             | Command::Refuse { .. }
             | Command::Vm(_)
             | Command::Pool(_)
             | Command::Hosted(_)
             | Command::Lvm(_)
-    ) || event.command.fault().is_some_and(|fault| fault.is_about_vms() || fault.is_about_lvm());
+    ) || scenario_file::moments::is_cut(&event.command)
+        || event.command.fault().is_some_and(|fault| fault.is_about_vms() || fault.is_about_lvm());
     if cx.actions > actions_before || (needs_no_action && result.is_ok()) {
         cx.happened[usize::from(index)] = true;
     }
@@ -173,7 +189,7 @@ fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: H
             hosts::stall(cx, host, Part::Host, lasts)?;
             cx.act(Action::StopClock { host })
         }
-        Command::Cut(state, only) => crate::paths::cut(cx, host, *state, *only, lasts),
+        Command::Cut(state, only) => crate::paths::cut(cx, FaultSource::Script, host, *state, *only, lasts),
         // `None`: the paths to all disks.
         Command::Mend => crate::paths::mend(cx, host, None),
         Command::JumpClock(by) => {
@@ -260,7 +276,7 @@ fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: H
             if lasts.is_none() {
                 cx.disturbances.note_event(cx.now, (index, host), &event.command, Some(usual_length));
             }
-            injection::inject_into(cx, *fault, host, lasts.unwrap_or(usual_length))
+            injection::inject_into(cx, FaultSource::Script, *fault, host, lasts.unwrap_or(usual_length))
         }
         // Nothing happens yet: the rule waits for a matching I/O.
         Command::Io { write, area, fate, skip } => {

@@ -20,7 +20,15 @@ impl Remedies {
             return cause.text.clone();
         }
         if let (Some(broken), None) = (self.broken_assumption, &self.fix) {
+            use reports::account::BrokenAssumption::{FailedWriteOfVm, WriteOutlivedVm};
+            if let FailedWriteOfVm | WriteOutlivedVm = broken {
+                return "sanlock can end a VM, but cannot take back a write that NFS has kept.".to_owned();
+            }
             return format!("Leases rest on assumption A{}, also with all of leaselab's fixes.", broken as u8);
+        }
+        if let (Some(wait), None) = (&self.lease_wait, &self.fix) {
+            let rest = if wait.exceeds_limit { "" } else { " leaselab could not trace the rest of the downtime." };
+            return format!("{}{rest}", wait.text);
         }
         let at_fault = "The software is at fault: this run does not fail once all flaws that leaselab knows are fixed.";
         let mut text = match self.fix.as_ref().map(|_| self.weak_points.len()) {
@@ -55,11 +63,14 @@ impl Remedies {
             let program = self.weak_points.first().map_or("sanlock", |point| point.program());
             let mut text = format!("leaselab found no setting that prevents this; {program} needs a fix.");
             if self.weak_points().iter().any(is_provoked_by_late_writes) {
-                text += " Writes that reach the disk late can provoke it, so repair slow or failing storage paths.";
+                text += " Late writes can provoke it, so repair slow or failing storage paths.";
             }
             return Some(text);
         }
-        let text = if scenarios::cause::is_about_availability(violation.property) {
+        let text = if self.lease_wait.is_some() {
+            "Allow for that wait in max_downtime under [expect]. A lower io_timeout shortens the wait, but hosts then \
+             lose their leases in shorter outages. `leaselab what-if` compares settings of your choice."
+        } else if scenarios::cause::is_about_availability(violation.property) {
             "leaselab found no setting that prevents this. `leaselab what-if` compares settings of your choice. If \
              you can accept what happened, change the limits under [expect] in the scenario file."
         } else if account.ballot.is_some() {

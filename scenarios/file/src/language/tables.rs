@@ -213,16 +213,24 @@ pub static SECTIONS: &[Section] = sections! {
         "server": Word(&[
             ("unreachable", "It gets no packets. The connection stays for 90 s."),
             ("hangs", "It takes packets, and does not answer. The connection stays."),
-            ("restarts", "The connection ends at once. If the grace period of your server holds I/O back, add it to `reconnect`."),
+            ("restarts", "The connection ends at once. If its grace period holds back all I/O, use `reconnect`, not `grace`."),
         ]), Means("`\"unreachable\"` beside a mount option"), setting(RUNS);
         /// How QEMU writes to the disks of VMs on NFS 3, as in libvirt's `io=`. oVirt uses `threads` there.
         "io": Word(&[
             ("native", "A VM cannot end while a write waits."),
             ("threads", "SIGKILL ends a VM at once. Its writes still wait, and can land later."),
         ]), Means("`\"native\"` beside a mount option"), setting(RUNS);
+        /// What becomes of a VM's write that has failed during a cut, on a soft mount of NFS 3.
+        "failed_writes": Word(&[
+            ("vanish", "It never reaches the disk."),
+            ("land", "It lands when the path is back, unless its host has gone down. That breaks assumption A13."),
+        ]), Means("`\"vanish\"`"), setting(RUNS).needs(Need::SoftNfs3);
+        /// The grace period of an NFS 4.2 server that `restarts`. For so long after a cut, and up to 15 s more, a host
+        /// opens no file: joins, acquires, starts of VMs and targets of migrations wait. Other I/O goes on.
+        "grace": Duration, Means("none"), setting(RUNS).needs(Need::RestartingNfs4);
         /// The host that serves this storage. When it goes down or freezes, the paths of all hosts hang until it is
         /// back. That does not apply before its first boot, or in the recovery phase.
-        "served_by": HOST, Means("no host"), setting(RUNS);
+        "served_by": HOST, Means("no host"), setting(RUNS).needs(Need::UsedStorage);
         /// How long a host needs to use the storage again when a cut is over, as for iSCSI's new login. Until then its
         /// path hangs, and a further cut continues the outage.
         "reconnect": Duration, Means("no time, or `\"0s..10s\"` with mount options"), setting(RUNS);
@@ -398,7 +406,7 @@ pub static SECTIONS: &[Section] = sections! {
         "wdmd_kills": COUNT, UNLIMITED, setting(RUNS);
         /// Stalls of a thread, a process, a daemon, wdmd or a host.
         "stalls": COUNT, UNLIMITED, setting(RUNS);
-        /// Changes of a path to any state but open, and revoked access.
+        /// Changes of a path to any state but open, and revoked access. The hangs of `served_by` do not count.
         "cuts": COUNT, UNLIMITED, setting(RUNS);
         /// I/Os that end with an error, or transfer too few bytes.
         "errors": COUNT, UNLIMITED, setting(RUNS);

@@ -42,6 +42,10 @@ pub(crate) enum Need {
     QueuedIo,
     /// As [`Need::QueuedIo`], on a storage whose I/O fails at some time.
     FailingIo,
+    SoftNfs3,
+    RestartingNfs4,
+    /// A storage that a lease or a VM uses.
+    UsedStorage,
     Processes,
     ProcessesOrVolumes,
     Index,

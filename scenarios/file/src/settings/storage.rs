@@ -3,7 +3,8 @@
 use super::tables_mut;
 use toml::{Table, Value};
 
-pub(super) const KEYS: [&str; 8] = ["timeo", "retrans", "soft", "hard", "vers", "server", "io", "reconnect"];
+pub(super) const KEYS: [&str; 10] =
+    ["timeo", "retrans", "soft", "hard", "vers", "server", "io", "failed_writes", "grace", "reconnect"];
 
 /// Applies one of [`KEYS`] to each storage that can have it.
 pub(super) fn set(file: &mut Table, key: &str, value: Value) -> Result<(), String> {
@@ -24,7 +25,9 @@ pub(super) fn set(file: &mut Table, key: &str, value: Value) -> Result<(), Strin
     let mut storages = tables_mut(file, "storage").filter(is_nfs).peekable();
     storages.peek().ok_or_else(|| format!("{key}: expected a [[storage]] of the kind nfs, found none"))?;
     for storage in storages {
-        storage.remove("fails_after");
+        if key != "grace" {
+            storage.remove("fails_after");
+        }
         if matches!(key, "soft" | "hard") {
             storage.retain(|other, _| other != "soft" && other != "hard");
         }

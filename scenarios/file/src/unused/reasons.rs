@@ -4,6 +4,7 @@ use super::entries::Entry;
 use super::worlds;
 use crate::faults::Fault;
 use crate::language::usage::{BALLOTS, Need, POOL, RUNS, WITH_RESOURCE, WITH_TIME};
+use crate::mount::Mount;
 use crate::profile::ProfileName;
 use crate::scenario::{Scenario, client_of};
 use crate::vms::{Resume, StorageKind};
@@ -28,6 +29,9 @@ pub(super) enum Reason {
     NoVms,
     NoQueuedIo,
     HardStorage,
+    NoSoftNfs3,
+    NoRestartingNfs4,
+    IdleStorage,
     NoProcesses,
     NoIndex,
     HasLease,
@@ -96,6 +100,11 @@ fn unmet(need: Need, scenario: &Scenario, entry: &Entry<'_>) -> Option<Reason> {
             (scenario.storages.get(entry.index)?.kind != StorageKind::Hard, Reason::HardStorage)
         }
         Need::QueuedIo | Need::FailingIo => (has_vms || has_volumes, Reason::NoQueuedIo),
+        Need::SoftNfs3 => (scenario.mount(entry.index).is_some_and(Mount::can_keep_failed_writes), Reason::NoSoftNfs3),
+        Need::RestartingNfs4 => {
+            (scenario.mount(entry.index).is_some_and(Mount::can_have_grace), Reason::NoRestartingNfs4)
+        }
+        Need::UsedStorage => (scenario.uses_storage(entry.index), Reason::IdleStorage),
         Need::Processes => (has_processes(scenario), Reason::NoProcesses),
         Need::ProcessesOrVolumes => (has_volumes || has_processes(scenario), Reason::NoProcesses),
         Need::Index => (!scenario.indices.is_empty(), Reason::NoIndex),

@@ -64,6 +64,9 @@ pub(crate) fn join(cx: &mut Context<'_, impl HasClients>, entry: Entry, host: Ho
     if member_of(cx, host, lockspace).is_some_and(|member| member.is_detached) {
         return;
     }
+    if crate::grace::postpones(cx, entry, host, cx.case.setup.lockspace(lockspace).place.disk) {
+        return;
+    }
     if let Err(illegal) = ask_join(cx, host, lockspace) {
         cx.retry_if_refused(entry, host, Err(illegal));
     }

@@ -60,7 +60,8 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasClients>, entry: Entry, host: Ho
             notifications::maybe_listen(cx, host, process);
             if let Some(resource) = choose_resource(cx, host, process) {
                 let lockspace = cx.case.setup.names(resource).0;
-                if !listing::postpones(cx, entry, host, lockspace) {
+                let disk = cx.case.setup.resource(resource).place.disk;
+                if !listing::postpones(cx, entry, host, lockspace) && !crate::grace::postpones(cx, entry, host, disk) {
                     ask_acquire(cx, entry, host, process, resource);
                 }
             }

@@ -60,8 +60,12 @@ pub(crate) struct VmCopy {
     pub(crate) writes: u8,
     /// Whether the CPUs have ever run in this process.
     pub(crate) ran: bool,
-    /// Whether a person has shut the last process down.
-    pub(super) is_shut_down: bool,
+    /// What the agent reports when the process has ended. `None`: it knows no reason for that end.
+    pub(super) exit_report: Option<VmReport>,
+    /// The migration to which this copy hands the machine over, and its target.
+    pub(super) handover: Option<(Entry, Host)>,
+    /// For the target of a migration that has still to open the disk: how long the copying then takes, in microseconds.
+    pub(super) copies_for: Option<u64>,
 }
 
 /// The state of a machine on one host.
@@ -69,6 +73,11 @@ pub(crate) struct VmCopy {
 pub(crate) enum CopyState {
     /// There is no process.
     Absent,
+    /// Waits for the end of a [grace period](crate::grace), and then asks for this version of its lease.
+    Opening {
+        lver: Lver,
+        has_disk: bool,
+    },
     /// Waits for its lease.
     Asking,
     /// Has its lease. The CPUs are about to start.
@@ -108,11 +117,11 @@ pub(crate) enum StopReason {
 }
 
 impl VmCopy {
-    /// Returns what the host's agent reports about this copy, including a normal shutdown.
+    /// Returns what the host's agent reports about this copy, including the reason for its end.
     pub(super) fn report(&self) -> VmReport {
-        match self.state {
-            CopyState::Absent if self.is_shut_down => VmReport::ShutDown,
-            state => VmReport::Is(state.report()),
+        match (self.state, self.exit_report) {
+            (CopyState::Absent, Some(report)) => report,
+            (state, _) => VmReport::Is(state.report()),
         }
     }
 }
@@ -124,7 +133,8 @@ impl CopyState {
             CopyState::Absent => Report::Absent,
             CopyState::Running => Report::Running,
             CopyState::Stopped { .. } | CopyState::Suspended | CopyState::Asleep => Report::Stopped,
-            CopyState::Asking
+            CopyState::Opening { .. }
+            | CopyState::Asking
             | CopyState::Granted
             | CopyState::Leaving
             | CopyState::Ending
@@ -151,6 +161,8 @@ pub(super) struct Write {
     pub(super) landed: bool,
     /// Whether the host went down during the write.
     pub(super) ghost: bool,
+    /// Whether the write has failed, and lands when its path is back.
+    pub(super) is_stray: bool,
 }
 
 impl Machines {
@@ -167,7 +179,9 @@ impl Machines {
                 lver: Lver(0),
                 writes: 0,
                 ran: false,
-                is_shut_down: false,
+                exit_report: None,
+                handover: None,
+                copies_for: None,
             }
         };
         let hosts = 0..scenario.hosts.len();

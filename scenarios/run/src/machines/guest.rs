@@ -37,10 +37,10 @@ pub(crate) fn follow_write(
     let pause = cx.dice.vms.within(latency);
     let entry = cx.schedule_once(QueuedStep::Vm(VmStep::Io(write)), cx.now.after_micros(pause));
     let issued = cx.now;
-    cx.actors
-        .machines_mut()
-        .writes
-        .insert(write, Write { host, process, disk, entry, issued, first, landed: false, ghost: false });
+    cx.actors.machines_mut().writes.insert(
+        write,
+        Write { host, process, disk, entry, issued, first, landed: false, ghost: false, is_stray: false },
+    );
 }
 
 /// Schedules the write of a guest whose host has gone down. The write lands soon or never.
@@ -49,10 +49,10 @@ pub(crate) fn on_ghost_write(cx: &mut Context<'_, impl HasMachines>, host: Host,
     let entry = cx.schedule_once(QueuedStep::Vm(VmStep::Io(write)), cx.now.after_micros(pause));
     // No ghost waits for its disk, so this one is only a stand-in.
     let (process, disk, issued) = (None, DiskId(0), cx.now);
-    cx.actors
-        .machines_mut()
-        .writes
-        .insert(write, Write { host, process, disk, entry, issued, first: false, landed: false, ghost: true });
+    cx.actors.machines_mut().writes.insert(
+        write,
+        Write { host, process, disk, entry, issued, first: false, landed: false, ghost: true, is_stray: false },
+    );
 }
 
 /// Takes the next step of a guest's write: it lands, and in a second step it is answered. A ghost write lands or is
@@ -72,7 +72,7 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasMachines>, entry: Entry, number:
         }
         // `write` is a copy from before this step, so this was its last one.
         // The flag of `on_write_ended` says whether the write has failed.
-        Ok(()) if write.landed || write.ghost => on_write_ended(cx, number, write, false),
+        Ok(()) if write.landed || write.ghost || write.is_stray => on_write_ended(cx, number, write, false),
         Ok(()) => {
             if let Some(write) = cx.actors.machines_mut().writes.get_mut(&number) {
                 write.landed = true;
@@ -80,20 +80,38 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasMachines>, entry: Entry, number:
             let pause = cx.dice.vms.within(cx.case.scenario.latency);
             cx.schedule(entry, cx.now.after_micros(pause));
         }
-        // The ghost of a write to a volume has not passed its path, or the disk refuses it.
-        Err(Illegal::Disk(_)) if write.ghost => match cx.act(Action::GuestLost { host, write: number }) {
-            Ok(()) => on_write_ended(cx, number, write, false),
-            Err(illegal) => cx.retry_if_refused(entry, host, Err(illegal)),
-        },
+        Err(Illegal::Disk(sim_disk::Illegal::PathHung)) if write.is_stray => cx.schedule(entry, next_try),
+        // No writer waits for this write. It has not passed its path, or the disk refuses it.
+        Err(Illegal::Disk(_)) if write.ghost || write.is_stray => {
+            match cx.act(Action::GuestLost { host, write: number }) {
+                Ok(()) => on_write_ended(cx, number, write, false),
+                Err(illegal) => cx.retry_if_refused(entry, host, Err(illegal)),
+            }
+        }
         Err(Illegal::Disk(sim_disk::Illegal::PathHung)) if cx.now < fails_at(cx, &write) => {
             cx.schedule(entry, next_try.min(fails_at(cx, &write)))
         }
         // The path returns errors, or has hung for too long.
-        Err(Illegal::Disk(_)) => match cx.act(Action::GuestFails { host, write: number }) {
-            Ok(()) => on_write_ended(cx, number, write, true),
+        Err(Illegal::Disk(why)) => match cx.act(Action::GuestFails { host, write: number }) {
+            Ok(()) => {
+                on_write_ended(cx, number, write, true);
+                if why == sim_disk::Illegal::PathHung {
+                    follow_stray(cx, number, write);
+                }
+            }
             Err(illegal) => cx.retry_if_refused(entry, host, Err(illegal)),
         },
         Err(illegal) => cx.retry_if_refused(entry, host, Err(illegal)),
+    }
+}
+
+/// Goes on with a write that has failed on a path that hangs, if the mount of its machine keeps it.
+fn follow_stray(cx: &mut Context<'_, impl HasMachines>, number: u64, write: Write) {
+    let scenario = cx.case.scenario;
+    let is_kept = scenario.mount(write.disk.0.into()).is_some_and(|mount| mount.lets_failed_writes_land());
+    if is_kept && !write.landed && scenario.lvm.is_empty() {
+        let entry = cx.schedule_once(QueuedStep::Vm(VmStep::Io(number)), cx.now.after_micros(SECOND));
+        cx.actors.machines_mut().writes.insert(number, Write { process: None, entry, is_stray: true, ..write });
     }
 }
 

@@ -1,7 +1,9 @@
 //! libvirt: starts, stops and ends the process of a machine, and acquires and releases its lease.
 
 use crate::context::Context;
+use crate::grace;
 use crate::machines::copies::{CopyState, HasMachines, StopReason};
+use crate::messages::VmReport;
 use crate::queue::Entry;
 use lease_core::Refusal;
 use lease_core::api::{Answer, Request, Signal, Terms};
@@ -16,7 +18,7 @@ use scenario_file::timers::{PERIOD, SECOND};
 pub(crate) fn create(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) -> Result<(), Illegal> {
     cx.act(Action::Spawn { host, process })?;
     let copy = cx.actors.machines_mut().copy(host, process);
-    (copy.ran, copy.is_shut_down) = (false, false);
+    (copy.ran, copy.exit_report) = (false, None);
     // Version 0: a new process accepts any version of the lease.
     ask_for_lease(cx, host, process, Lver(0));
     Ok(())
@@ -25,6 +27,9 @@ pub(crate) fn create(cx: &mut Context<'_, impl HasMachines>, host: Host, process
 /// Asks for the lease of a machine, so that its CPUs may run. A machine without a lease goes on at once, and a request
 /// that cannot be sent counts as refused. If `lver` is not zero, the lease must still have this version.
 pub(crate) fn ask_for_lease(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process, lver: Lver) {
+    if waits_to_open(cx, host, process, lver) {
+        return;
+    }
     let setup = &cx.case.setup;
     let Some(lease) = setup.vms[usize::from(process.0)].lease else { return on_lease_granted(cx, host, process) };
     let area = &setup.resources[usize::from(lease.0)];
@@ -36,6 +41,20 @@ pub(crate) fn ask_for_lease(cx: &mut Context<'_, impl HasMachines>, host: Host, 
     if cx.act(Action::Ask { host, process: Some(process), request }).is_err() {
         on_lease_refused(cx, host, process);
     }
+}
+
+/// Lets a machine wait if a grace period holds back its lease, or the disk of a new process. Returns whether it does.
+fn waits_to_open(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process, lver: Lver) -> bool {
+    let (setup, copy) = (&cx.case.setup, *cx.actors.machines_mut().copy(host, process));
+    let vm = &setup.vms[usize::from(process.0)];
+    let is_new = matches!(copy.state, CopyState::Absent | CopyState::Opening { has_disk: false, .. });
+    let lacks_disk = is_new && grace::postpones(cx, copy.next, host, vm.place.disk);
+    let must_wait = lacks_disk
+        || vm.lease.is_some_and(|lease| grace::postpones(cx, copy.next, host, setup.resource(lease).place.disk));
+    if must_wait {
+        cx.actors.machines_mut().copy(host, process).state = CopyState::Opening { lver, has_disk: !lacks_disk };
+    }
+    must_wait
 }
 
 /// Notes that a machine has its lease or needs none, and schedules the start of its CPUs.
@@ -102,7 +121,7 @@ pub(crate) fn shut_down(cx: &mut Context<'_, impl HasMachines>, host: Host, proc
     end(cx, host, process)?;
     cx.run_sink.note_stop_on_purpose(cx.now, process);
     let copy = cx.actors.machines_mut().copy(host, process);
-    copy.is_shut_down = true;
+    copy.exit_report = Some(VmReport::ShutDown);
     if copy.state == CopyState::Running {
         copy.state = CopyState::Ending;
     }
@@ -134,7 +153,7 @@ pub(crate) fn exit(cx: &mut Context<'_, impl HasMachines>, entry: Entry, host: H
 /// Marks a machine as absent from a host, and cancels what its process had scheduled.
 pub(crate) fn forget_copy(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) {
     let copy = cx.actors.machines_mut().copy(host, process);
-    (copy.state, copy.writes) = (CopyState::Absent, 0);
+    (copy.state, copy.writes, copy.handover, copy.copies_for) = (CopyState::Absent, 0, None, None);
     let (next, death) = (copy.next, copy.death);
     cx.queue.cancel(next);
     cx.queue.cancel(death);

@@ -2,12 +2,13 @@
 //!
 //! Its memory is copied while it runs. Then the guest's last writes end, the CPUs stop, and libvirt releases the lease.
 //! libvirt on the other host acquires the lease and starts the CPUs there. If that fails, or the answer is lost, the
-//! machine continues on the old host.
+//! machine continues on the old host. Of several migrations of one machine, only the first to get that far goes on.
 
 use crate::context::Context;
+use crate::grace;
 use crate::machines::copies::{CopyState, HasMachines};
 use crate::machines::libvirt;
-use crate::messages::Reply;
+use crate::messages::{Reply, VmReport};
 use crate::queue::Entry;
 use crate::steps::{Migration, QueuedStep, VmStep};
 use model::setup::{Host, Process};
@@ -28,10 +29,39 @@ pub(crate) fn begin(
     }
     cx.act(Action::Spawn { host: to, process: vm })?;
     let copy = cx.actors.machines_mut().copy(to, vm);
-    (copy.state, copy.ran, copy.is_shut_down) = (CopyState::Incoming, false, false);
+    (copy.state, copy.ran, copy.exit_report) = (CopyState::Incoming, false, None);
     let takes = lasts.unwrap_or_else(|| cx.dice.vms.within(Range::secs(5, 30)));
-    cx.schedule_once(QueuedStep::Vm(VmStep::Migrate(migration)), cx.now.after_micros(takes));
+    let entry = cx.queue.entry(QueuedStep::Vm(VmStep::Migrate(migration)));
+    copy_memory(cx, entry, migration, takes);
     Ok(())
+}
+
+/// Schedules the end of the copying, which `takes` so many microseconds. But the target must first open the machine's
+/// disk. So if its server restarts or is in its grace period, schedules another attempt.
+fn copy_memory(cx: &mut Context<'_, impl HasMachines>, entry: Entry, Migration { vm, to, .. }: Migration, takes: u64) {
+    let disk = cx.case.setup.vms[usize::from(vm.0)].place.disk;
+    if grace::length(cx, disk).is_some() && cx.run_sink.cut_since(to, disk).is_some() {
+        cx.schedule(entry, cx.now.after_micros(SECOND));
+    } else if !grace::postpones(cx, entry, to, disk) {
+        return cx.schedule(entry, cx.now.after_micros(takes));
+    }
+    cx.actors.machines_mut().copy(to, vm).copies_for = Some(takes);
+}
+
+/// Returns the target of another migration that takes the machine from the same source, or has taken it.
+fn rival(cx: &mut Context<'_, impl HasMachines>, entry: Entry, migration: Migration) -> Option<Host> {
+    let source = cx.actors.machines_mut().copy(migration.from, migration.vm);
+    match (source.exit_report, source.handover) {
+        (Some(VmReport::MovedTo(target)), _) if source.state != CopyState::Absent => Some(target),
+        (_, Some((other, target))) if other != entry => Some(target),
+        _ => None,
+    }
+}
+
+/// Ends the old copy after a migration that has succeeded.
+fn end_source(cx: &mut Context<'_, impl HasMachines>, Migration { vm, from, to, .. }: Migration) {
+    cx.actors.machines_mut().copy(from, vm).exit_report.get_or_insert(VmReport::MovedTo(to));
+    let _ = libvirt::end(cx, from, vm);
 }
 
 /// Takes the next step of a migration, once the memory was copied. The guest's last writes end, the CPUs stop, and the
@@ -39,7 +69,17 @@ pub(crate) fn begin(
 /// returns has arranged another step. After any other arm, the migration is over, and its entry is deleted.
 pub(crate) fn step(cx: &mut Context<'_, impl HasMachines>, entry: Entry, migration: Migration) {
     let Migration { vm, from, to, answer_lost, post_copy } = migration;
+    if let Some(target) = rival(cx, entry, migration) {
+        if target != to && cx.actors.machines().state(to, vm.0) == CopyState::Incoming {
+            let _ = libvirt::end(cx, to, vm);
+        }
+        return cx.queue.remove(entry);
+    }
+    if let Some(takes) = cx.actors.machines_mut().copy(to, vm).copies_for.take() {
+        return copy_memory(cx, entry, migration, takes);
+    }
     let soon = cx.now.after_micros(SECOND / 10);
+    cx.actors.machines_mut().copy(from, vm).handover = Some((entry, to));
     match (cx.actors.machines_mut().copy(from, vm).state, cx.actors.machines_mut().copy(to, vm).state) {
         // The guest starts no more writes, and the migration waits for those in flight.
         (CopyState::Running, CopyState::Incoming) => {
@@ -73,9 +113,13 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasMachines>, entry: Entry, migrati
             }
             return cx.schedule(entry, soon);
         }
-        (CopyState::HandedOver, CopyState::Asking | CopyState::Granted) => return cx.schedule(entry, soon),
-        // The machine runs on the new host, and the old one learns that.
-        (CopyState::HandedOver, CopyState::Running) if !answer_lost => drop(libvirt::end(cx, from, vm)),
+        (CopyState::HandedOver, CopyState::Opening { .. } | CopyState::Asking | CopyState::Granted) => {
+            return cx.schedule(entry, soon);
+        }
+        // The machine runs on the new host, or already migrates from there. The old host learns that.
+        (CopyState::HandedOver, CopyState::Running | CopyState::Leaving | CopyState::HandedOver) if !answer_lost => {
+            end_source(cx, migration)
+        }
         // The answer is lost. Each host has only a part of the memory, so libvirt ends both copies.
         (CopyState::HandedOver, CopyState::Running) if post_copy => {
             let _ = cx.act(Action::StopCpus { host: to, process: vm });
@@ -97,7 +141,7 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasMachines>, entry: Entry, migrati
             (copy.state, copy.lver, copy.ran) = (CopyState::Suspended, lver, true);
             if !answer_lost {
                 cx.actors.machines_mut().outbox.push((to, Reply::Arrived(vm)));
-                let _ = libvirt::end(cx, from, vm);
+                end_source(cx, migration);
             }
         }
         (CopyState::HandedOver, _) => {
@@ -108,6 +152,7 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasMachines>, entry: Entry, migrati
         (_, CopyState::Incoming) => drop(libvirt::end(cx, to, vm)),
         _ => {}
     }
+    cx.actors.machines_mut().copy(from, vm).handover = None;
     cx.queue.remove(entry);
 }
 

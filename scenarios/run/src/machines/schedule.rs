@@ -7,9 +7,9 @@ use crate::machines::copies::{CopyState, HasMachines};
 use crate::machines::{guest, libvirt, migration, vdsm};
 use crate::queue::Entry;
 use crate::steps::VmStep;
-use model::Action;
 use model::holders::Protected;
 use model::setup::{Host, Process};
+use model::{Action, Illegal};
 use scenario_file::scenario::Moment;
 use scenario_file::timers::PERIOD;
 
@@ -62,6 +62,11 @@ fn next_action(cx: &mut Context<'_, impl HasMachines>, entry: Entry, host: Host,
         | CopyState::Incoming
         | CopyState::Suspended
         | CopyState::Asleep => {}
+        CopyState::Opening { lver, .. } => match cx.overdue() {
+            Some(overdue) => cx.retry_if_refused(entry, host, Err(overdue)),
+            None if vdsm::host_runs(cx, host) => libvirt::ask_for_lease(cx, host, process, lver),
+            None => cx.retry_if_refused(entry, host, Err(Illegal::Stalled)),
+        },
         CopyState::Granted => {
             let result = cx.act(Action::RunCpus { host, process });
             if result.is_ok() {

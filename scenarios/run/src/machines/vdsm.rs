@@ -56,9 +56,9 @@ pub(crate) fn restart(cx: &mut Context<'_, impl HasMachines>, host: Host) -> Res
     Ok(())
 }
 
-/// Forgets which machines a person has shut down on a host, because the host has gone down.
+/// Forgets why machines have ended on a host, because the host has gone down.
 pub(crate) fn on_host_down(cx: &mut Context<'_, impl HasMachines>, host: Host) {
-    cx.actors.machines_mut().copies[usize::from(host.0)].iter_mut().for_each(|copy| copy.is_shut_down = false);
+    cx.actors.machines_mut().copies[usize::from(host.0)].iter_mut().for_each(|copy| copy.exit_report = None);
 }
 
 /// Returns whether programs run on the host: it is up, and not paused.

@@ -45,6 +45,7 @@ pub(crate) fn vm_command(
                 Migration { vm: Process(vm), from: host, to: Host(to), answer_lost, post_copy },
                 lasts,
             )?;
+            network::operate(cx, Operation::Migrate(Process(vm), Host(to)));
         }
         VmCommand::KillAgent => {
             vdsm::crash(cx, host)?;

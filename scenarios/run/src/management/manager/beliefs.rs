@@ -26,6 +26,8 @@ pub(crate) struct Manager {
     pub(super) hosts: Vec<KnownHost>,
     pub(super) vms: Vec<KnownVm>,
     pub(super) pool: KnownPool,
+    /// The migrations that a person has ordered, each with its target, until the machine has a new host.
+    pub(super) ordered_migrations: BTreeSet<(Process, Host)>,
     /// The host on which the manager last ran, if it runs in a virtual machine (a hosted engine).
     pub(super) home: Option<Host>,
     /// The value of `home` before the manager's machine last came up.
@@ -220,6 +222,7 @@ impl Manager {
             },
             home: None,
             former_home: None,
+            ordered_migrations: BTreeSet::new(),
             // A hosted engine works only once its machine has booted.
             is_stopped: case.scenario.hosted.is_some(),
             quiet_until: Instant::START,

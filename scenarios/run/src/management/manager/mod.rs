@@ -63,7 +63,10 @@ impl Manager {
             Reply::Role(role) => pool::on_role_reported(self, host, role),
             Reply::NoPoolManager => pool::on_no_pool_manager(self),
             Reply::Changed(vm, report) => starts::on_vm_reported(self, host, vm, report),
-            Reply::Arrived(vm) => self.vm(vm).place = VmLocation::On(host),
+            Reply::Arrived(vm) => {
+                self.ordered_migrations.remove(&(vm, host));
+                self.vm(vm).place = VmLocation::On(host);
+            }
             Reply::Created(vm) => self.vm(vm).place.confirmed(host),
             Reply::NotCreated(vm) => {
                 let next = self.vm(vm).place.refused(host);
@@ -115,6 +118,7 @@ impl Manager {
                     starts::host_is_off(self, host);
                 }
             },
+            Operation::Migrate(vm, to) => drop(self.ordered_migrations.insert((vm, to))),
             Operation::PoolTask(task) => self.pool.tasks.push(task),
             Operation::SelectPoolManager(host) => self.pool.preferred = Some(host),
             Operation::StepClock(by) => {
@@ -141,6 +145,7 @@ impl Manager {
             Operation::Restore { by_backup_tool } => {
                 // Each line of the trace needs a host, although this one concerns none.
                 self.note(self.vms[0].first_host, HostReport::Restored);
+                self.ordered_migrations.clear();
                 for vm in &mut self.vms {
                     // engine-backup keeps machines without a lease from starting by themselves.
                     let is_cleared = by_backup_tool && vm.lockspace.is_none();

@@ -13,8 +13,15 @@ use std::cmp::Reverse;
 /// Handles what a host reports about a machine: updates the manager's beliefs, writes a change into the trace, and does
 /// what the new place of the machine demands.
 pub(super) fn on_vm_reported(manager: &mut Manager, host: Host, vm: Process, report: VmReport) {
-    if report == VmReport::Is(Report::Absent) {
-        hand_over(manager, host, vm);
+    match report {
+        VmReport::MovedTo(target)
+            if manager.vm(vm).place.host() == Some(host) && manager.ordered_migrations.remove(&(vm, target)) =>
+        {
+            expect_on(manager, target, vm);
+        }
+        VmReport::Is(Report::Absent) | VmReport::MovedTo(_) => hand_over(manager, host, vm),
+        VmReport::Is(Report::Running) => drop(manager.ordered_migrations.remove(&(vm, host))),
+        VmReport::Is(_) | VmReport::ShutDown => {}
     }
     let (runs, before) = (report == VmReport::Is(Report::Running), manager.vm(vm).place);
     let running = &mut manager.host(host).running;
@@ -26,6 +33,7 @@ pub(super) fn on_vm_reported(manager: &mut Manager, host: Host, vm: Process, rep
     let place = &mut manager.vm(vm).place;
     let next = match report {
         VmReport::Is(report) => place.reported(host, report),
+        VmReport::MovedTo(_) => place.reported(host, Report::Absent),
         VmReport::ShutDown => place.shut_down(host),
     };
     apply_next(manager, host, vm, next);
@@ -48,6 +56,7 @@ pub(super) fn apply_next(manager: &mut Manager, host: Host, vm: Process, next: N
 /// machines are started elsewhere.
 pub(super) fn host_is_off(manager: &mut Manager, host: Host) {
     manager.pool.elected.host_off(host);
+    manager.ordered_migrations.retain(|(_, target)| *target != host);
     for vm in manager.all_vms() {
         manager.vm(vm).migrates_to.take_if(|target| *target == host);
         let next = manager.vm(vm).place.host_off(host);
@@ -107,6 +116,7 @@ pub(super) fn start_unknown(manager: &mut Manager, silent: Host) {
 fn order_start(manager: &mut Manager, host: Host, vm: Process) {
     manager.vm(vm).place.order(host);
     manager.vm(vm).migrates_to = None;
+    manager.ordered_migrations.retain(|(migrating, _)| *migrating != vm);
     manager.send(host, Order::Start(vm));
 }
 
@@ -149,7 +159,11 @@ fn hand_over(manager: &mut Manager, source: Host, vm: Process) {
     if known.place.host() == Some(source)
         && let Some(target) = known.migrates_to.take().filter(|target| *target != source && now < known.migrates_until)
     {
-        let is_silent = matches!(manager.host(target).contact, super::beliefs::Contact::Silent(_));
-        manager.vm(vm).place = if is_silent { VmLocation::Unknown(target) } else { VmLocation::On(target) };
+        expect_on(manager, target, vm);
     }
+}
+
+fn expect_on(manager: &mut Manager, target: Host, vm: Process) {
+    let is_silent = matches!(manager.host(target).contact, super::beliefs::Contact::Silent(_));
+    manager.vm(vm).place = if is_silent { VmLocation::Unknown(target) } else { VmLocation::On(target) };
 }
