@@ -21,9 +21,16 @@ pub struct Export {
 }
 
 impl Export {
-    /// Returns the export that has a lockspace. `None`: its path shows none.
+    /// Returns the export that has a lockspace. `None`: its path shows none. A host that mounts from itself becomes
+    /// the server under its own name.
     pub fn of(joined: &Joined, status: &Status) -> Option<Export> {
-        Export::in_path(&joined.path).or_else(|| Export::in_path(&domain_around(joined, status)?.path))
+        let mut export =
+            Export::in_path(&joined.path).or_else(|| Export::in_path(&domain_around(joined, status)?.path))?;
+        let is_loopback = export.short_server() == "localhost" || export.address().is_some_and(|it| it.is_loopback());
+        if is_loopback && !status.host_name.is_empty() {
+            without_uuid(&status.host_name).clone_into(&mut export.server);
+        }
+        Some(export)
     }
 
     fn in_path(path: &str) -> Option<Export> {
@@ -40,7 +47,33 @@ impl Export {
 
     /// Whether the server is given by its address, so that its name is not known.
     pub fn has_address(&self) -> bool {
-        self.server.trim_matches(['[', ']']).parse::<std::net::IpAddr>().is_ok()
+        self.address().is_some()
+    }
+
+    fn address(&self) -> Option<std::net::IpAddr> {
+        self.server.trim_matches(['[', ']']).parse().ok()
+    }
+
+    /// Returns [`Export::short_server`], or the whole name if one of `all` has the same short one in another domain.
+    pub fn server_among<'a>(&self, mut all: impl Iterator<Item = &'a Export>) -> &str {
+        let is_namesake = |other: &Export| {
+            other.is_served_by(&self.server) && !other.begins_with(&self.server) && !self.begins_with(&other.server)
+        };
+        if all.any(is_namesake) { &self.server } else { self.short_server() }
+    }
+
+    fn begins_with(&self, name: &str) -> bool {
+        self.server.get(..name.len()).is_some_and(|it| it.eq_ignore_ascii_case(name))
+    }
+
+    /// Whether the server may be the host of a daemon with this name, which is cut after ten characters.
+    pub fn fits_cut_name(&self, host: &str) -> bool {
+        host.len() >= 10 && self.begins_with(host)
+    }
+
+    /// Whether the server is called as a host often is on its storage network: `node1-storage`.
+    pub fn has_alias_of(&self, host: &str) -> bool {
+        self.begins_with(&format!("{}-", first_label(host)))
     }
 
     /// Whether the server has this name, with or without its domain.
@@ -55,10 +88,9 @@ impl Export {
     }
 }
 
-impl std::fmt::Display for Export {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}:{}", self.short_server(), self.folder)
-    }
+/// Removes the UUID that a daemon puts before the name of its host.
+pub fn without_uuid(name: &str) -> &str {
+    name.split_once('.').filter(|(uuid, host)| uuid.len() == 36 && !host.is_empty()).map_or(name, |(_, host)| host)
 }
 
 fn first_label(name: &str) -> &str {

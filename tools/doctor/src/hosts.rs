@@ -33,7 +33,7 @@ pub struct Hosts {
     pub configurations: Vec<Configuration>,
     files: Vec<File>,
     reports: Vec<Report>,
-    /// The files that are named like an output, and have something else.
+    /// The files that look like an output, and have something else.
     unread: BTreeSet<String>,
     unread_logs: BTreeSet<String>,
     read_logs: BTreeSet<String>,
@@ -55,13 +55,15 @@ fn whole_lines(beginning: &str) -> &str {
     beginning.rsplit_once('\n').map_or(beginning, |(lines, _)| lines)
 }
 
-/// Whether a file has the name of an output that is judged. A support archive has such names deeper down for other things.
-fn is_named_like_output(source: &Source, folder: &Path) -> bool {
+/// Whether a file has the name or a line of an output that is judged. A support archive has those deeper down for other
+/// things.
+fn looks_like_output(source: &Source, beginning: &str, folder: &Path) -> bool {
     let Some(path) = source.path().and_then(|path| path.strip_prefix(folder).ok()) else { return false };
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let command = name.trim_end_matches(".txt").rsplit('.').next().unwrap_or_default();
-    path.components().count() <= 2
-        && ["mounts", "mount", "status", "hosts", "multipath", "multipathd"].contains(&command)
+    let has_name = ["mounts", "mount", "status", "hosts", "multipath", "multipathd"].contains(&command)
+        || ["sanlock.out", "storage.out"].contains(&&*name);
+    path.components().count() <= 2 && (has_name || Report::is_within(source, beginning))
 }
 
 fn is_sanlock_log(source: &Source) -> bool {
@@ -164,7 +166,7 @@ impl Hosts {
             } else if is_sanlock_log(&source) || logs::begins_like_a_log(&beginning) {
                 logs.push(source);
             // /etc/hosts has the same name as an output.
-            } else if is_named_like_output(&source, folder)
+            } else if looks_like_output(&source, &beginning, folder)
                 && !beginning.trim().is_empty()
                 && !beginning.lines().any(|line| line.starts_with("127.0."))
             {

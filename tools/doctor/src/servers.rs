@@ -31,9 +31,9 @@ pub(crate) fn findings(files: &[File]) -> Vec<Finding> {
     for (server, served) in by_server(files) {
         let any =
             |test: fn(&Export, &str) -> bool| served.exports.iter().any(|it| hosts.iter().any(|host| test(it, host)));
-        let is_host = any(Export::is_served_by);
-        // A daemon cuts the name of its host after ten characters.
-        let may_be_host = any(|it, host| it.has_server_like(host) || host.len() >= 10 && it.server.starts_with(host));
+        let has_file = served.exports.iter().any(|it| of_files.iter().any(|name| it.is_served_by(name)));
+        let is_host = any(Export::is_served_by) || has_file && any(Export::fits_cut_name);
+        let may_be_host = any(Export::has_server_like) || any(Export::fits_cut_name) || any(Export::has_alias_of);
         let is_like_file = served.exports.iter().any(|it| of_files.iter().any(|name| it.has_server_like(name)));
         // A host can have any name on its storage network.
         if is_host || may_be_host || is_like_file || served.has_engine {
@@ -45,9 +45,12 @@ pub(crate) fn findings(files: &[File]) -> Vec<Finding> {
 
 fn by_server(files: &[File]) -> BTreeMap<String, Served> {
     let mut servers = BTreeMap::<_, Served>::new();
-    for status in files.iter().flat_map(|file| &file.outputs.statuses) {
+    let statuses = || files.iter().flat_map(|file| &file.outputs.statuses);
+    let all = statuses().flat_map(|status| status.lockspaces.iter().filter_map(|it| Export::of(it, status)));
+    let all = all.collect::<BTreeSet<_>>();
+    for status in statuses() {
         for (joined, export) in status.lockspaces.iter().filter_map(|it| Some((it, Export::of(it, status)?))) {
-            let served = servers.entry(export.short_server().to_ascii_lowercase()).or_default();
+            let served = servers.entry(export.server_among(all.iter()).to_ascii_lowercase()).or_default();
             served.exports.insert(export);
             served.has_engine |= domain_of_engine(status) == Some(joined);
             let leases = status.leases.iter().filter(|lease| lease.lockspace == joined.name);

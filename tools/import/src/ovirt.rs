@@ -3,7 +3,7 @@
 
 use crate::facts::Facts;
 use crate::incident::{Host, Incident, Resource, Vm, truncate_bytes};
-use inputs::exports::{ENGINE, Export};
+use inputs::exports::{ENGINE, Export, without_uuid};
 use inputs::machines::VmLease;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ pub(crate) struct Layout {
     pub(crate) engine: Option<usize>,
     /// The VMs that hold no lease, each with its host.
     pub(crate) unleased: Vec<(String, usize)>,
-    /// The VMs of the incident from this one on run on no host that has a status.
+    /// No status shows the leases of the incident's VMs from this one on.
     pub(crate) first_assumed_vm: usize,
     /// The hosts from this one on are known only as servers.
     pub(crate) first_assumed_host: usize,
@@ -30,6 +30,8 @@ pub(crate) struct Storage {
     pub(crate) name: String,
     pub(crate) is_nfs: bool,
     pub(crate) server: Option<usize>,
+    /// Whether the name of the server only resembles that of this host.
+    pub(crate) is_server_assumed: bool,
 }
 
 impl Layout {
@@ -37,6 +39,29 @@ impl Layout {
     pub(crate) fn main_server(&self, incident: &Incident) -> Option<usize> {
         let of_engine = incident.hosted.and_then(|lockspace| self.storages[self.places[lockspace]].server);
         of_engine.or_else(|| self.storages.iter().find_map(|storage| storage.server))
+    }
+}
+
+impl Host {
+    fn names(&self) -> impl Iterator<Item = &str> {
+        self.name.as_deref().map(without_uuid).into_iter().chain([self.label.as_str()])
+    }
+
+    fn serves(&self, export: &Export) -> bool {
+        self.names().any(|name| export.is_served_by(name))
+    }
+
+    /// A cut name can fit several of `all` servers. The host is only one of them, preferably that with its id as number.
+    fn may_serve(&self, export: &Export, all: &BTreeSet<&Export>) -> bool {
+        let has_id = |it: &Export| {
+            it.short_server().trim_start_matches(|char: char| !char.is_ascii_digit()).parse() == Ok(self.id)
+        };
+        let cut_name = self.name.as_deref().map(without_uuid).filter(|name| *name == self.label);
+        let fitting = all.iter().filter(|it| cut_name.is_some_and(|name| it.fits_cut_name(name)));
+        match fitting.min_by_key(|it| (!self.serves(it), !has_id(it))) {
+            Some(likeliest) => export.is_served_by(&likeliest.server),
+            None => export.has_alias_of(&self.label),
+        }
     }
 }
 
@@ -63,11 +88,18 @@ impl Incident {
         layout.has_sanlock_5 = self.formats.iter().any(|format| format.is_caw() || !format.has_timeout())
             || statuses().any(|status| status.daemon.get("version_str").is_some_and(|it| it.starts_with('5')));
         let by_name = exports.iter().flatten().collect::<BTreeSet<_>>();
-        let servers = by_name.into_iter().map(|export| (export, self.server_of(export))).collect::<BTreeMap<_, _>>();
+        let servers =
+            by_name.iter().map(|export| (*export, self.server_of(export, &by_name))).collect::<BTreeMap<_, _>>();
         for export in &exports {
-            let name = export.as_ref().map_or("disks".to_owned(), Export::to_string);
-            let storage =
-                Storage { name, is_nfs: export.is_some(), server: export.as_ref().and_then(|it| servers[it]) };
+            let storage = match export {
+                Some(export) => Storage {
+                    name: format!("{}:{}", export.server_among(by_name.iter().copied()), export.folder),
+                    is_nfs: true,
+                    server: servers[export],
+                    is_server_assumed: servers[export].is_some_and(|host| !self.hosts[host].serves(export)),
+                },
+                None => Storage { name: "disks".to_owned(), is_nfs: false, server: None, is_server_assumed: false },
+            };
             layout.places.push(layout.storages.iter().position(|it| *it == storage).unwrap_or(layout.storages.len()));
             if !layout.storages.contains(&storage) {
                 layout.storages.push(storage);
@@ -76,25 +108,26 @@ impl Incident {
         self.claims.retain(|claim| self.hosts[claim.host].processes[claim.process].vm.is_none());
         let has_status = |host: &Host| facts.iter().any(|it| it.label == host.label && !it.statuses().is_empty());
         let elsewhere = self.hosts.iter().position(|host| !has_status(host)).unwrap_or(0);
+        let mut unleased = self.clients_without_lease(facts);
+        let host_of = |name: &str| unleased.get(&truncate_bytes(name, 47)).copied().unwrap_or(elsewhere);
         for lease in defined {
             let name = lease.vm.as_ref().unwrap_or(&lease.resource);
-            layout.leases_left_out += usize::from(!self.add_vm(name, (&lease.lockspace, &lease.resource), elsewhere));
+            layout.leases_left_out +=
+                usize::from(!self.add_vm(name, (&lease.lockspace, &lease.resource), host_of(name)));
         }
         if let Some(domain) = of_engine {
-            self.add_vm(ENGINE, (&domain.name, ENGINE), elsewhere);
+            self.add_vm(ENGINE, (&domain.name, ENGINE), host_of(ENGINE));
             layout.engine = self.vms.iter().position(|vm| vm.name == ENGINE);
         }
-        layout.unleased = self.unleased_vms(facts);
+        unleased.retain(|name, _| self.vms.iter().all(|vm| vm.name != *name));
+        layout.unleased = unleased.into_iter().collect();
         self.layout = Some(layout);
     }
 
     /// Returns the host that serves an export. A server whose name is like that of a host becomes a further one.
-    fn server_of(&mut self, export: &Export) -> Option<usize> {
-        let is_it = |host: &Host| {
-            let of_daemon = host.name.as_ref().and_then(|name| name.get(37..));
-            export.is_served_by(&host.label) || of_daemon.is_some_and(|name| export.is_served_by(name))
-        };
-        if let Some(known) = self.hosts.iter().position(is_it) {
+    fn server_of(&mut self, export: &Export, all: &BTreeSet<&Export>) -> Option<usize> {
+        let named = self.hosts.iter().position(|host| host.serves(export));
+        if let Some(known) = named.or_else(|| self.hosts.iter().position(|host| host.may_serve(export, all))) {
             return Some(known);
         }
         let like = self.hosts.iter().find(|host| export.has_server_like(&host.label))?;
@@ -135,8 +168,9 @@ impl Incident {
         true
     }
 
-    /// libvirt registers each VM with sanlock under its name. The daemon's own connections have no pid.
-    fn unleased_vms(&self, facts: &[Facts<'_>]) -> Vec<(String, usize)> {
+    /// Returns the host of each, by its name. libvirt registers each VM with sanlock under its name, and releases the
+    /// lease of a paused one. The daemon's own connections have no pid.
+    fn clients_without_lease(&self, facts: &[Facts<'_>]) -> BTreeMap<String, usize> {
         let mut found = BTreeMap::new();
         for (index, host) in self.hosts.iter().enumerate() {
             for status in facts.iter().filter(|it| it.label == host.label).flat_map(Facts::statuses) {
@@ -145,6 +179,6 @@ impl Incident {
                 found.extend(clients.map(|(_, name)| (truncate_bytes(name, 47), index)));
             }
         }
-        found.into_iter().filter(|(name, _)| self.vms.iter().all(|vm| vm.name != *name)).collect()
+        found
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::status::file::{File, own_name};
 use inputs::Source;
+pub(crate) use inputs::exports::without_uuid as short;
 use inputs::status::Status;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -57,11 +58,6 @@ impl Origin {
 pub(super) struct Labels<'a> {
     folders: BTreeMap<&'a str, Vec<&'a File>>,
     daemons: BTreeSet<&'a str>,
-}
-
-/// Removes the UUID that a daemon puts before the name of its host.
-pub(crate) fn short(name: &str) -> &str {
-    name.split_once('.').filter(|(uuid, host)| uuid.len() == 36 && !host.is_empty()).map_or(name, |(_, host)| host)
 }
 
 fn daemons<'a>(files: &[&'a File]) -> BTreeSet<&'a str> {

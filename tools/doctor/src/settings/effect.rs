@@ -152,6 +152,7 @@ impl<'a> Host<'a> {
         let known = if in_effect.mounts.is_empty() { configured } else { &in_effect };
         // An fstab need not have all mounts, so its local file systems say nothing.
         found.extend(known.check_kinds(limits, &paths, !in_effect.mounts.is_empty()));
+        found.extend(in_effect.check_unlisted(&paths));
         let [mounted, listed] = [&in_effect, configured].map(|storage| storage.check_mounts(limits, &paths));
         found.extend(merged(mounted, listed, shows_nfs(&in_effect)));
         let has_only_disks = !paths.is_empty() && paths.iter().all(|path| path.starts_with("/dev/"));

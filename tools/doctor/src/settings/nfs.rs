@@ -7,7 +7,7 @@ use super::ini::Entry;
 use super::storage::Limits;
 use super::systemd;
 use crate::findings::Finding;
-use explain::settings::{NFS_4_RESETS, NFS_VERSION, SOFT_RISK};
+use explain::settings::{ALL_TOGETHER, NFS_4_RESETS, NFS_VERSION, SOFT_RISK};
 use inputs::exports::DOMAINS;
 use lease_core::printable::shown;
 use tune::edits;
@@ -112,6 +112,14 @@ impl Mount {
             }
             Some(seconds) if seconds < limits.longest.survives() => self.fails_early(seconds, limits.longest),
             Some(seconds) if seconds <= limits.shortest.longest_queue() => return None,
+            Some(seconds) if seconds <= limits.longest.longest_queue() => {
+                let advice = format!(
+                    "it fits the lockspaces with io_timeout {io_timeout}, so give that to those with {}, too. {}",
+                    limits.shortest.io_timeout,
+                    ALL_TOGETHER.trim_end_matches('.')
+                );
+                return Some(self.waits_long(Some(seconds), limits.shortest).advise(advice));
+            }
             seconds => self.waits_long(seconds, limits.shortest),
         };
         Some(self.with_advice(finding, limits.longest))
@@ -158,11 +166,13 @@ impl Mount {
         match self.mounter {
             Mounter::System => {
                 let (options, risk) = (edits::options(mount), SOFT_RISK.trim_end_matches('.'));
-                let advice = format!("if leases are on this storage, mount it again with {options}. {risk}");
+                let advice =
+                    format!("if leases or disks of VMs are on this storage, mount it again with {options}. {risk}");
                 Finding { edits: edits::of_mount(mount).into(), ..finding.advise(advice) }
             }
             Mounter::HostedEngine => {
-                let rest = format!(". More: `leaselab explain {}`", hosted.name);
+                let risk = if self.timeouts().is_soft { String::new() } else { format!(" {SOFT_RISK}") };
+                let rest = format!(".{risk} More: `leaselab explain {}`", hosted.name);
                 finding.advise_edits(&[hosted], &rest)
             }
             Mounter::Ovirt => {

@@ -29,14 +29,23 @@ pub(crate) struct Report {
 impl Report {
     /// Recognises the `text` of a file. `None`: it is no such output.
     pub(crate) fn read(source: &Source, text: &str) -> Option<Report> {
-        // A configuration file may be a saved output, and may have been edited since.
-        if source.name.contains(".conf") || source.name.contains("fstab") {
+        if is_configuration(source) {
             return None;
         }
         let file = File { path: PathBuf::from(&source.name), text: text.to_owned(), oddity: None };
         let content = mounts(&file).map(Content::Mounts).or_else(|| multipath(&file).map(Content::Multipath))?;
         Some(Report { name: source.name.clone(), origin: Origin::of(source), content })
     }
+
+    /// Whether a text has a line of such an output, whatever its other lines are.
+    pub(crate) fn is_within(source: &Source, text: &str) -> bool {
+        !is_configuration(source) && text.lines().any(|line| line == "defaults {" || is_mount(line))
+    }
+}
+
+/// A configuration file may be a saved output, and may have been edited since.
+fn is_configuration(source: &Source) -> bool {
+    source.name.contains(".conf") || source.name.contains("fstab")
 }
 
 /// Returns the lines of an output, without a prompt or Ansible's heading before it.
@@ -49,14 +58,17 @@ fn lines(file: &File) -> impl Iterator<Item = &str> {
 
 /// Reads `/proc/mounts` or the output of `mount`, whole or filtered. `None`: the file is something else.
 pub(super) fn mounts(file: &File) -> Option<Vec<Mount>> {
+    (lines(file).next().is_some() && lines(file).all(is_mount)).then(|| nfs::listed(file))
+}
+
+fn is_mount(line: &str) -> bool {
     // The kernel begins the options with one of these, and adds the address of an NFS server.
     let is_of_kernel = |mount: Mount| {
         mount.point.starts_with('/')
             && matches!(mount.options.split(',').next(), Some("rw" | "ro"))
             && (!mount.is_nfs || mount.options.contains("addr=") || mount.options.contains("timeo="))
     };
-    let is_mount = |line| Mount::read(line, String::new()).is_some_and(is_of_kernel);
-    (lines(file).next().is_some() && lines(file).all(is_mount)).then(|| nfs::listed(file))
+    Mount::read(line, String::new()).is_some_and(is_of_kernel)
 }
 
 /// Reads the output of `multipathd show config`, with or without `local`, or of `multipath -t`. `None`: the file is

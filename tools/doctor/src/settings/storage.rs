@@ -5,7 +5,11 @@ use super::arrays;
 use super::multipath::{Map, Multipath};
 use super::nfs::{Mount, Mounter};
 use crate::findings::{Finding, Weight};
+use lease_core::printable::shown;
 use tune::formulas::Setting;
+
+/// Where libvirt keeps the disks of VMs by default.
+const OF_LIBVIRT: &str = "/var/lib/libvirt";
 
 /// The timeouts of a host's lockspaces. Queued I/O must end in time for the shortest, and NFS must wait for the
 /// longest.
@@ -45,8 +49,8 @@ impl Storage {
 
     /// Returns the mount that has a file. `None`: it is not listed, or the path is a device or one of vdsm's links.
     fn mount_of(&self, path: &str) -> Option<&Mount> {
-        let is_file = !["/dev/", "/run/", "/var/run/"].iter().any(|folder| path.starts_with(folder));
-        let has = |mount: &&Mount| is_file && std::path::Path::new(path).starts_with(mount.point.replace("\\040", " "));
+        let has =
+            |mount: &&Mount| is_file(path) && std::path::Path::new(path).starts_with(mount.point.replace("\\040", " "));
         self.mounts.iter().filter(has).max_by_key(|mount| mount.point.len())
     }
 
@@ -66,6 +70,14 @@ impl Storage {
             .collect()
     }
 
+    /// Reports the first lockspace whose mount a filtered list lacks. `None` also if no mount is known at all.
+    pub(super) fn check_unlisted(&self, paths: &[&str]) -> Option<Finding> {
+        let path =
+            paths.iter().find(|path| !self.mounts.is_empty() && is_file(path) && self.mount_of(path).is_none())?;
+        let what = "it has leases, but is on none of the listed mounts. doctor cannot judge how long its I/O waits";
+        Some(Finding::open("storage-unknown", shown(path).to_string(), what).advise("give the whole of /proc/mounts"))
+    }
+
     /// `paths` are those of the joined lockspaces, as far as they are known.
     pub(super) fn check_mounts(&self, limits: Limits, paths: &[&str]) -> Vec<Finding> {
         // Any other path may be a link to a mount.
@@ -73,8 +85,8 @@ impl Storage {
         let are_located = !paths.is_empty() && paths.iter().all(is_located);
         let mut found = Vec::new();
         for mount in &self.mounts {
-            let has_leases = self.has_leases(mount, paths);
-            found.extend(mount.check(limits).map(|finding| match are_located && !has_leases {
+            let matters = self.has_leases(mount, paths) || mount.point.starts_with(OF_LIBVIRT);
+            found.extend(mount.check(limits).map(|finding| match are_located && !matters {
                 true => {
                     Finding { weight: Weight::Note, what: finding.what + ". No lockspace is on this mount", ..finding }
                 }
@@ -92,6 +104,11 @@ impl Storage {
         let weight = if self.has_possible_mount { Weight::Open } else { Weight::Note };
         wrong.map(|finding| Finding { weight, ..finding }).collect()
     }
+}
+
+/// Whether a path is neither a device nor one of vdsm's links.
+fn is_file(path: &str) -> bool {
+    !["/dev/", "/run/", "/var/run/"].iter().any(|folder| path.starts_with(folder))
 }
 
 /// The disks that a host needs for itself, as when it boots from the SAN.

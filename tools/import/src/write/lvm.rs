@@ -1,7 +1,8 @@
 //! Writes the parts of a scenario that differ with shared LVM: groups and volumes in place of lockspaces and resources,
 //! and commands in place of the requests of processes. Each claim then belongs to a host.
 
-use super::{EventWriter, JOINED, SETTLED, escape_hidden, toml_string};
+use super::events::{EventWriter, JOINED, SETTLED};
+use super::{escape_hidden, toml_string};
 use crate::incident::{Claim, Incident};
 use inputs::lvm::PREFIX;
 use std::fmt::Write as _;

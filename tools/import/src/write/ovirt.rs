@@ -13,8 +13,14 @@ pub(super) fn assumptions(incident: &Incident, layout: &Layout) -> String {
     for host in &incident.hosts[layout.first_assumed_host..] {
         all.push(format!("The server {} is a host, too, as its name suggests.", host.label));
     }
-    for storage in layout.storages.iter().filter(|storage| storage.is_nfs && storage.server.is_none()) {
-        all.push(format!("No host serves {}. If one does, add `served_by`.", storage.name));
+    for storage in layout.storages.iter().filter(|storage| storage.is_nfs) {
+        match storage.server {
+            None => all.push(format!("No host serves {}. If one does, add `served_by`.", storage.name)),
+            Some(host) if storage.is_server_assumed => {
+                all.push(format!("{} serves {}, as their names suggest.", incident.label(host), storage.name))
+            }
+            Some(_) => {}
+        }
     }
     for vm in &incident.vms[layout.first_assumed_vm..] {
         all.push(format!("The VM {} runs on {}. No status shows its lease.", vm.name, incident.label(vm.on)));
