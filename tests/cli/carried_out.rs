@@ -68,6 +68,9 @@ impl Advice {
     fn carry_out(&self, host: &mut Host, left_out: &str) -> Vec<String> {
         let mut failed = Vec::new();
         for (text, commands) in &self.steps {
+            if host.has_script() && text.starts_with("With auto_disk_leases") {
+                continue;
+            }
             host.obey(&text.replace(left_out, ""));
             let is_left_out = |command: &&String| command.contains(left_out) && !command.contains("grep -w");
             failed.extend(commands.iter().filter(|it| !is_left_out(it)).filter_map(|it| host.run(it).err()));
@@ -100,7 +103,15 @@ fn kinds(host: &Host) -> BTreeSet<String> {
 }
 
 fn follow_tune(name: &str, site: Site, options: &str) {
-    let (advice, mut host) = (Advice::of(name, site, options), Host::new(name, site));
+    let advice = Advice::of(name, site, options);
+    follow_on(&advice, site, &|| Host::new(name, site));
+    if site.product == Product::Libvirt {
+        follow_on(&advice, site, &|| Host::with_script(name, site));
+    }
+}
+
+fn follow_on(advice: &Advice, site: Site, new_host: &dyn Fn() -> Host) {
+    let mut host = new_host();
     let before = advice.announced(&host);
     assert!(!advice.is_green_on(&host), "{site:?} needs no change");
     assert_eq!(advice.carry_out(&mut host, "nothing at all"), [""; 0], "{site:?}");
@@ -110,12 +121,12 @@ fn follow_tune(name: &str, site: Site, options: &str) {
     host.boot();
     assert_eq!(host.settings(), in_effect, "{site:?} after a boot");
 
-    // These hosts have libvirt's own lockspace, and no script that joins one.
-    for setting in advice.settings.iter().filter(|it| it["is_necessary"] == true && it["key"] != "add_lockspace") {
+    let of_other_hosts = if host.has_script() { "libvirt-io-timeout" } else { "add-lockspace-io-timeout" };
+    for setting in advice.settings.iter().filter(|it| it["is_necessary"] == true && it["name"] != of_other_hosts) {
         let (known, value) =
             (explain::settings::named(setting["name"].as_str().unwrap())[0], setting["value"].as_str().unwrap());
         let left_out = if known.key == "mnt_options" { value.to_owned() } else { known.line(value) };
-        let mut host = Host::new(name, site);
+        let mut host = new_host();
         assert!(!advice.carry_out(&mut host, &left_out).is_empty(), "{site:?}: no check misses {left_out}");
         assert!(!advice.is_green_on(&host) || !kinds(&host).is_subset(&before), "{site:?}: {left_out} is needless");
     }
@@ -188,5 +199,19 @@ fn an_edit_keeps_all_else_in_its_file_and_can_be_repeated() {
         std::fs::write(&file, old).unwrap();
         edit.commands.iter().chain(&edit.commands).for_each(|command| host.run(command).unwrap());
         assert_eq!(unwrapped(&crate::support::read(&file)), new);
+    }
+}
+
+#[test]
+fn the_last_check_notices_a_lockspace_that_has_kept_its_io_timeout() {
+    let site = Site::new(Product::Libvirt, Transport::Nfs, 2, ProfileName::Sanlock385);
+    let (advice, mut host) = (Advice::of("carried-half", site, "--length 100s"), Host::new("carried-half", site));
+    advice.carry_out(&mut host, "nothing at all");
+    let (_, checks) = advice.steps.iter().find(|(text, _)| text.contains("values are in effect")).unwrap();
+    for (lines, passes) in
+        [("s own:1:/a:0\n    io_timeout=10\n", false), ("s hosted-engine:1:/a:0\n    io_timeout=10\n", true)]
+    {
+        host.other_lockspaces = lines;
+        assert_eq!(checks.iter().all(|check| host.run(check).is_ok()), passes, "{lines}");
     }
 }

@@ -86,7 +86,7 @@ fn libvirt_gets_both_places_of_the_io_timeout_and_a_boot_disk_keeps_its_queue() 
     let has = [
         "15 s to reconnect after the outage (measured on one test cluster",
         "With auto_disk_leases, set `io_timeout = 20` in /etc/libvirt/qemu-sanlock.conf",
-        "join with `sanlock client add_lockspace -o 20`",
+        "joins at boot to `sanlock client add_lockspace -o 20`",
         "`no_path_retry 31` under overrides in /etc/multipath/conf.d/zz-no_path_retry.conf (required)",
         "boot disk `no_path_retry queue` under multipaths",
     ];

@@ -31,6 +31,8 @@ pub(super) struct Host {
     running: BTreeMap<&'static str, String>,
     /// The io_timeout of the joined lockspace.
     joined: Option<String>,
+    /// Lines of the status about further lockspaces, which no step changes.
+    pub(super) other_lockspaces: &'static str,
     has_vms: bool,
     /// `timeo` and `retrans` in the dialog of oVirt.
     fields: [String; 2],
@@ -48,16 +50,19 @@ pub(super) fn number_after(text: &str, words: &str) -> Option<String> {
         .last()
 }
 
+fn add_layer(folder: &Path, layer: &str) {
+    let from = root().join("tests/data/hosts").join(layer);
+    assert!(
+        !from.exists() || Command::new("cp").arg("-rT").arg(from).arg(folder.join("etc")).status().unwrap().success()
+    );
+}
+
 impl Host {
     pub(super) fn new(name: &str, site: Site) -> Host {
         let (folder, product) = (folder(name), site.product.id());
         let storage = if site.storage == Transport::Nfs { "nfs" } else { "multipath" };
         for layer in ["all", storage, product.trim_end_matches("-hosted"), &format!("{product}-{storage}")] {
-            let from = root().join("tests/data/hosts").join(layer);
-            assert!(
-                !from.exists()
-                    || Command::new("cp").arg("-rT").arg(from).arg(folder.join("etc")).status().unwrap().success()
-            );
+            add_layer(&folder, layer);
         }
         let bin = folder.join("bin");
         fs::create_dir(&bin).unwrap();
@@ -71,9 +76,22 @@ impl Host {
             fs::set_permissions(bin.join(name), fs::Permissions::from_mode(0o755)).unwrap();
         }
         let (running, mounts, fields) = (BTreeMap::new(), BTreeMap::new(), ["100", "3"].map(str::to_owned));
-        let mut host = Host { folder, site, running, joined: None, has_vms: true, fields, mounts };
+        let mut host =
+            Host { folder, site, running, joined: None, other_lockspaces: "", has_vms: true, fields, mounts };
         host.boot();
         host
+    }
+
+    /// Returns a libvirt host whose VMs have `<lease>` elements. Its rc.local joins their lockspace.
+    pub(super) fn with_script(name: &str, site: Site) -> Host {
+        let mut host = Host::new(name, site);
+        add_layer(&host.folder, "own-lockspace");
+        host.boot();
+        host
+    }
+
+    pub(super) fn has_script(&self) -> bool {
+        self.folder.join("etc/rc.local").exists()
     }
 
     /// Returns a file of `/etc`, followed by the drop-ins of a folder in the order of their names.
@@ -103,6 +121,7 @@ impl Host {
     fn start_client(&mut self) {
         let stated = match self.site.product {
             Product::Lvm => number_after(&self.text("none", "systemd/system/lvmlockd.service.d"), "--sanlock-timeout"),
+            Product::Libvirt if self.has_script() => number_after(&self.text("rc.local", "none"), " -o"),
             Product::Libvirt => number_after(&self.text("libvirt/qemu-sanlock.conf", "none"), "io_timeout"),
             // As after oVirt's Reinstall, vdsm.conf itself has no say.
             _ => number_after(&self.text("none", "vdsm/vdsm.conf.d").replace("]\n", "]"), "[sanlock]io_timeout"),
@@ -166,12 +185,14 @@ impl Host {
         }
         let name = match self.site.product {
             Product::Lvm => "lvm_VG",
+            Product::Libvirt if self.has_script() => "vms",
             Product::Libvirt => "__LIBVIRT__DISKS__",
             _ => "6513270e-269e-4d37-b2a7-4de452e6b438",
         };
         let point = self.mounts.keys().next().and_then(|mount| mount.split(' ').nth(1)).unwrap_or("/dev/mapper");
         let path = format!("{}/ids", point.replace(':', "\\:"));
         status.extend(self.joined.as_ref().map(|seconds| format!("s {name}:1:{path}:0\n    io_timeout={seconds}\n")));
+        status += self.other_lockspaces;
         let mounts: Vec<_> =
             self.mounts.iter().map(|(mount, options)| format!("{mount} nfs rw,vers=3,{options} 0 0\n")).collect();
         let [interval, fail, retries] =
@@ -201,7 +222,7 @@ impl Host {
             match call {
                 "systemctl reboot" => self.boot(),
                 "systemctl restart vdsmd" | "systemctl restart lvmlockd" => self.start_client(),
-                "systemctl start libvirtd" => {
+                "systemctl start libvirtd" if !self.has_script() => {
                     self.start_client();
                     self.join();
                 }
@@ -231,10 +252,23 @@ impl Host {
             fs::write(self.folder.join("etc/fstab"), fstab).unwrap();
             self.mounts.clear();
         }
+        if self.has_script() {
+            self.obey_for_script(text);
+        }
         if text.starts_with("Put all hosts into maintenance") {
             self.leave();
             self.mounts.clear();
         } else if text.starts_with("Activate the hosts") {
+            self.join();
+        }
+    }
+
+    fn obey_for_script(&mut self, text: &str) {
+        if let Some(seconds) = number_after(text, "joins at boot to `sanlock client add_lockspace -o") {
+            let script = self.text("rc.local", "none").replace(" -s ", &format!(" -o {seconds} -s "));
+            fs::write(self.folder.join("etc/rc.local"), script).unwrap();
+        } else if text.contains("run that script") {
+            self.start_client();
             self.join();
         }
     }

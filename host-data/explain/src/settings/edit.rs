@@ -61,7 +61,7 @@ impl Setting {
             Home::Vdsm(section) => format!("set `{line}` under [{section}] in {path}"),
             Home::Multipath(section) => format!("set `{line}` under {section} in {path}"),
             Home::Line(_) => format!("set `{line}` in {path}"),
-            Home::Options(_) => format!("set `{line}` in {path}, and keep the other options of that line"),
+            Home::Options(_) => format!("set `{line}` in {path}, and keep the other options of that line but `hard`"),
             Home::Engine => format!("set `{line}` with engine-config"),
             Home::Other(words) => words.replace("{}", &line),
         };

@@ -136,7 +136,7 @@ pub static ADD_LOCKSPACE_IO_TIMEOUT: Setting = Setting {
     program: "sanlock",
     place: "sanlock client, for <lease> elements",
     before_value: "add_lockspace -o ",
-    home: Home::Other("join with `sanlock client {}`"),
+    home: Home::Other("change the script or unit that joins at boot to `sanlock client {}`"),
     output: Some(Output::Status("io_timeout")),
     means: "This sets the io_timeout of a lockspace that you join yourself, as for libvirt's `<lease>` elements.",
     set_in: "It is the option `-o` of `sanlock client add_lockspace`, in the script or unit that joins.",
@@ -258,6 +258,12 @@ pub const SOFT_RISK: &str = "nfs(5) warns that `soft` can corrupt data silently.
 /// The warning that must accompany each advice to change the io_timeout.
 pub const ALL_TOGETHER: &str = "Never change the io_timeout host by host, or two hosts can own one lease.";
 
+/// The rule that must accompany each advice to raise the io_timeout of sanlock 5.1.1, unless lvmlockd is its only client.
+pub const WAIT_AFTER_JOIN: &str = "With sanlock 5.1.1, a host that has just joined can take the lease of a host whose \
+    storage is away. If that host survives the outage, both keep the lease. So after each join, also at each later \
+    boot, start no VM there until `sanlock client host_status` lists the host on all hosts. Let no VM start \
+    automatically before.";
+
 /// What to do about a storage that one of the hosts serves.
 pub const SERVED_BY_HOST: &str = "No timeout lets a VM fail over while its storage is gone. Move the disks and leases \
     of such VMs, and first those of a hosted engine, to a filer or to replicated storage.";
@@ -268,6 +274,10 @@ pub const NFS_4_RESETS: &str = "With NFS 4, an outage that outlasts the leases c
 
 /// The price of `hard` with NFS 3, as measured on emulated hosts.
 pub const HARD_RISK: &str = "With `hard`, a long outage resets the host if a disk has `io='native'`.";
+
+/// The price of `soft` with NFS 3 for the leases themselves, as measured on emulated hosts.
+pub const SOFT_LATE_WRITES: &str = "With NFS 3 and `soft`, a write that has failed can still land, which breaks \
+    assumption A13: a lease can then get two owners.";
 
 /// The price of NFS 3, as measured on emulated hosts.
 pub const NFS_3_LATE_WRITES: &str = "With NFS 3, the last write of a killed VM can land when the outage ends, also with \

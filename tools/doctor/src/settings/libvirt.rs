@@ -248,9 +248,8 @@ fn ignored_io_timeout(seconds: u32, place: String, managed: bool) -> Finding {
         format!("with oVirt, the io_timeout belongs under {}", VDSM_IO_TIMEOUT.place)
     } else {
         format!(
-            "join with `sanlock client {}`. Without the output of `sanlock client status -D`, sanlock's own io_timeout \
-             is assumed",
-            ADD_LOCKSPACE_IO_TIMEOUT.line(seconds)
+            "{}. Without the output of `sanlock client status -D`, sanlock's own io_timeout is assumed",
+            ADD_LOCKSPACE_IO_TIMEOUT.to(seconds).instruction
         )
     };
     Finding::note("setting-ignored", place, what).advise(advice)

@@ -6,7 +6,7 @@ use crate::instructions::OVIRT_UNTESTED;
 use crate::proof::Proof;
 use crate::scenario::Trial;
 use crate::statement::Statement;
-use explain::settings::{HARD_RISK, NFS_3_LATE_WRITES, NFS_4_RESETS, SOFT_RISK};
+use explain::settings::{HARD_RISK, NFS_3_LATE_WRITES, NFS_4_RESETS, SOFT_RISK, WAIT_AFTER_JOIN};
 use scenarios::{Product, ProfileName};
 
 /// The timeouts of oVirt that no setting of a plan changes.
@@ -118,11 +118,7 @@ pub(super) fn limits(statement: &Statement, trial: &Trial, proof: &Proof) -> Vec
 }
 
 fn rule_for_newcomers(Proof { joins_in_outage, failed_without_wait, .. }: &Proof) -> String {
-    let mut text = format!(
-        "With sanlock 5.1.1, a host that has just joined can take the lease of a host whose storage is away. If that \
-         host survives the outage, both keep the lease. So after each join, also at each later boot, start no VM \
-         there {UNTIL_LISTED}. Let no VM start automatically before."
-    );
+    let mut text = WAIT_AFTER_JOIN.to_owned();
     if *failed_without_wait > 0 {
         text += &format!(
             " Without that wait, {failed_without_wait} of {joins_in_outage} simulated joins during the outage went \
@@ -136,7 +132,7 @@ fn limits_of_lvm(trial: &Trial) -> Vec<Limit> {
     let mut limits = Vec::new();
     if trial.today.1.seconds() < trial.seen() {
         limits.push(Limit::new(format!(
-            "If you keep {}, the locks survive this outage, but writes fail, which the simulation cannot show.",
+            "If you keep {}, the locks survive this outage, but writes fail. The saved test does not forbid that.",
             trial.today.1.words()
         )));
     }

@@ -10,7 +10,7 @@ use crate::scenario::Trial;
 use crate::statement::Statement;
 use crate::wait::Wait;
 use explain::procedures::{self, KILL_COMMAND, NEW_TIMEOUT, Names, sanlock_lacks};
-use explain::settings::{BOOT_DISK_RETRY, KILL_GRACE, NFS_VERSION, WATCHDOG_TIMEOUT};
+use explain::settings::{BOOT_DISK_RETRY, KILL_GRACE, NFS_VERSION, SOFT_RISK, WATCHDOG_TIMEOUT};
 use scenarios::{Product, ProfileName};
 
 const STATUS: &str = "sanlock client status -D";
@@ -67,8 +67,8 @@ impl Change<'_> {
             --watchdog, or follow `leaselab doctor --etc /etc`.";
         let mut steps = vec![Step::check(text, checks)];
         if self.statement.is_on_nfs() {
-            let text =
-                "Check that the storage has NFS 3, as in the simulation. With NFS 4 you may go on: see the note below.";
+            let text = "Check that this lists each mount with leases or disks of VMs: the simulation had NFS 3. With NFS 4 \
+                you may go on: see the note below.";
             steps.push(Step::check(text, NFS_VERSION.to(3).check));
         }
         if self.is_needed {
@@ -133,7 +133,8 @@ impl Change<'_> {
         steps.push(Step::run("On every host, give vdsm its settings.", self.commands(Reader::Client)));
         if self.statement.is_on_nfs() {
             steps.push(Step::run(
-                "On every host with an agent, set the options of its mount.",
+                format!("On every host with an agent, set the options of its mount. If they have `hard`, this removes it, and \
+                     vdsm's `soft` counts. {SOFT_RISK}"),
                 self.commands(Reader::Agent),
             ));
         }
@@ -168,15 +169,17 @@ impl Change<'_> {
         steps.extend([self.watchdog(), self.multipath()].concat());
         if let Wait::Nfs(mount) = self.trial.advised.1 {
             steps.push(Step::by_hand(format!(
-                "Only if the conditions for `soft` hold, unmount the export on every host, append `,{}` to its options \
-                 in /etc/fstab, and mount it. Otherwise skip the checks of /proc/mounts below.",
+                "Only if the conditions for `soft` hold, unmount each export with leases or disks of VMs on every host, \
+                 append `,{}` to its options in /etc/fstab, and mount it. Otherwise skip the checks of /proc/mounts \
+                 below.",
                 edits::options(mount)
             )));
         }
         steps.extend(
             self.read_by(Reader::Client).map(|it| Step::run(it.instruction() + ", on every host.", &it.edit.commands)),
         );
-        let text = "On every host, start libvirt, and your own script if that joins the lockspace.";
+        let text = "On every host, run that script or unit, if you have one: a join by hand would last only \
+            until the next boot. Then start libvirt.";
         steps.push(Step::run(text, ["systemctl start libvirtd"]));
         steps.extend(self.in_effect());
         steps.push(Step::by_hand(START_VMS));
@@ -234,7 +237,14 @@ impl Change<'_> {
     fn in_effect(&self) -> Vec<Step> {
         let entries = [Reader::Client, Reader::Multipath, Reader::Mount].into_iter().flat_map(|it| self.read_by(it));
         let checks = entries.filter_map(|entry| entry.edit.check.as_ref());
-        let mut steps = vec![Step::check("On every host, check that the new values are in effect.", checks)];
+        let mut text =
+            "On every host, check that the new values are in effect. The last command prints each lockspace \
+            that has another io_timeout."
+                .to_owned();
+        if self.statement.is_on_nfs() {
+            text += " Each check of /proc/mounts must list all mounts with leases or disks of VMs.";
+        }
+        let mut steps = vec![Step::check(text, checks).then(no_lockspace_lacks(self.trial.advised.0.io_timeout))];
         // The other domains of a hosted engine come later.
         if self.statement.site.product != Product::OvirtHosted || !self.needs_downtime {
             steps.push(self.doctor_in_effect());
@@ -257,6 +267,12 @@ impl Change<'_> {
         ];
         Step::check(text, commands)
     }
+}
+
+/// Returns a command that fails if a lockspace has another io_timeout. That of a hosted engine's agents keeps its own.
+fn no_lockspace_lacks(io_timeout: f64) -> String {
+    let with_names = r"sed -n '/^s\s/h;/\sio_timeout=/{H;g;s/\n//p}'";
+    format!("! {STATUS} | {with_names} | grep '^s ' | grep -vw -e '^s hosted-engine' -e io_timeout={io_timeout}")
 }
 
 fn of_procedure(text: &str, steps: &[procedures::Step]) -> Step {
