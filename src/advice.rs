@@ -6,7 +6,7 @@
 
 use crate::interrupt::may_go_on;
 use page::remedies::{Count, Proof, Remedy, lost_leases};
-use scenarios::{ProfileName, Range, Scenario, Transport};
+use scenarios::{ProfileName, Range, Scenario, StorageKind, Transport};
 use tune::advice::{Advice, candidates};
 use tune::edits;
 use tune::formulas::Setting;
@@ -54,11 +54,20 @@ fn explanation(advice: &Advice, scenario: &Scenario, watchdog: f64) -> String {
     }
     let [old, new] =
         [advice.current, advice.io_timeout].map(|seconds| Setting { io_timeout: seconds.into(), watchdog });
-    let storage = if scenario.site().is_some_and(|site| site.storage == Transport::Nfs) {
-        format!("A soft mount of NFS then needs `{}`", edits::options(tune::wait::fitting_mount(&new)))
-    } else {
-        format!("With multipath, also {}", edits::words_for_multipath(advice.settings(watchdog).no_path_retry))
-    };
+    let is_nfs = |index: usize| scenario.storages[index].kind == StorageKind::Nfs || scenario.mount(index).is_some();
+    let mounts = (0..scenario.storages.len()).filter(|index| is_nfs(*index)).count();
+    let is_nfs_site = scenario.site().is_some_and(|site| site.storage == Transport::Nfs);
+    let mut waits = Vec::new();
+    if is_nfs_site || mounts > 0 {
+        waits.push(format!("A soft mount of NFS then needs `{}`", edits::options(tune::wait::fitting_mount(&new))));
+    }
+    if waits.is_empty() || (1..scenario.storages.len()).contains(&mounts) {
+        waits.push(format!(
+            "With multipath, also {}",
+            edits::words_for_multipath(advice.settings(watchdog).no_path_retry)
+        ));
+    }
+    let storage = waits.join(". ");
     format!("{} {}. {storage}.", advice.reason(), tune::words::price(&old, &new))
 }
 

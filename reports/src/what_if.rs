@@ -135,8 +135,11 @@ pub struct Column {
     pub io_timeout: u32,
     /// Whether that io_timeout survives the outage that [`Comparison::advice`] is about. True if there is no advice.
     pub is_enough: bool,
-    /// Whether the settings have a `no_path_retry` with which the watchdog can reset hosts.
+    /// Whether I/O waits so long for the storage that the watchdog can reset hosts.
     pub can_reset_hosts: bool,
+    /// Any other harm that the settings allow in another failure, as a clause.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hazard: Option<&'static str>,
     /// The longest timeout of the hosts' watchdogs, in seconds.
     #[serde(skip)]
     pub watchdog: u32,
@@ -184,6 +187,8 @@ pub struct Column {
     pub restart_median_seconds: Option<Estimate>,
     /// The machines, or else the leases, that were still down when a run ended.
     pub still_down: Estimate,
+    /// The share of the runs with a split brain, however short.
+    pub split_brains: Estimate,
     /// See [`Harm::two_owners`].
     pub two_owners_seconds: Estimate,
     /// See [`Harm::written_twice`]. `None`: the runs had no volumes.
@@ -195,7 +200,7 @@ pub struct Column {
 }
 
 fn verdict_on_limits(runs: &[Harm], [variant, original]: [&Scenario; 2], tested: &Tested) -> CampaignVerdict {
-    let has_failed = runs.iter().any(|run| run.breaks_limits || run.two_owners > 0 || run.written_twice > 0);
+    let has_failed = runs.iter().any(|run| run.breaks_limits || run.has_split_brain());
     let mut gaps = Gaps::of(variant, Some(tested));
     gaps.ignored.extend(Gaps::of_unchecked_runs(original));
     let evidence = Evidence::of_finished_runs(has_failed, &gaps);
@@ -224,6 +229,7 @@ impl Column {
             io_timeout: 0,
             is_enough: true,
             can_reset_hosts: false,
+            hazard: None,
             watchdog: 0,
             watchdog_too_short: false,
             not_tested,
@@ -246,10 +252,15 @@ impl Column {
             downtime_99_seconds: Estimate::quantile(runs, |run| &run.downtimes, 0.99),
             restart_median_seconds: Estimate::quantile(runs, |run| &run.restarts, 0.5),
             still_down: mean(|run| run.downtimes.iter().filter(|wait| matches!(wait, Wait::Longer(_))).count() as f64),
+            split_brains: Estimate::share(runs, Harm::has_split_brain),
             two_owners_seconds: mean(|run| run.two_owners as f64 / 1e6),
             volumes_written_twice: has_volumes.then(|| mean(|run| run.written_twice as f64)),
             volumes_with_failed_writes: has_volumes.then(|| mean(|run| pairs::failing_volumes(run).len() as f64)),
         }
+    }
+
+    fn is_hazardous(&self) -> bool {
+        self.can_reset_hosts || self.hazard.is_some()
     }
 
     fn is_tested(&self) -> bool {
@@ -261,9 +272,9 @@ impl Column {
         self.volumes_written_twice.is_some_and(|volumes| volumes.value > 0.0)
     }
 
-    /// Whether no run lost its leases or had two owners, and the io_timeout survives the outages of the logs.
+    /// Whether no run lost its leases or had a split brain, and the io_timeout survives the outages of the logs.
     fn keeps_leases(&self) -> bool {
-        self.is_enough && self.lost_leases.value == 0.0 && self.two_owners_seconds.value == 0.0
+        self.is_enough && self.lost_leases.value == 0.0 && self.split_brains.value == 0.0
     }
 
     fn keeps_leases_of_incident(&self) -> bool {

@@ -2,6 +2,9 @@
 //! compares the harm: lost leases, killed machines, resets and downtime. The recommended io_timeout comes from the
 //! crate `tune`.
 
+mod hazards;
+mod nfs;
+mod present;
 mod sweep;
 mod values;
 mod words;
@@ -24,7 +27,7 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 use tune::advice::{Advice, watchdog_warning};
-use tune::multipath::Retries;
+use tune::hazard::{Hazard, is_open_to_newcomers};
 use tune::scripted;
 
 /// So many of the seeds also replay an incident at its logged moment.
@@ -207,6 +210,7 @@ impl<'a> Work<'a> {
         let of_timeouts = [self.io_timeout_warning(), watchdog_warning(watchdog)].into_iter().flatten();
         let unjudged =
             scenarios::Gaps::of_unchecked_runs(scenario).filter(|_| is_own(scenario) && arguments.sweep.is_none());
+        let is_safe = |advice: &&Advice| !is_open_to_newcomers(scenario, self.profile, advice.io_timeout);
         Comparison {
             scenario: scenario.name.clone(),
             profile: self.profile.id(),
@@ -215,14 +219,16 @@ impl<'a> Work<'a> {
             has_volumes: !scenario.lvm.is_empty(),
             is_incident: scenario.incident.as_ref().is_some_and(|incident| incident.lost),
             draws_moment: self.draws_moment,
-            advice: advice.as_ref().map(|advice| Recommendation {
+            advice: advice.as_ref().filter(is_safe).map(|advice| Recommendation {
                 io_timeout: advice.io_timeout,
                 survives_all: advice.outlasting.is_none(),
                 text: advice::paragraph(advice, scenario, watchdog),
             }),
             warnings: of_timeouts
+                .chain(self.warnings_of_hazards())
                 .chain(scenario.without_effect())
                 .chain(advice::of_servers(scenario))
+                .chain(nfs::warnings(self.choices, variants))
                 .chain(unjudged)
                 .chain(words::drawn(self.choices))
                 .collect(),
@@ -253,17 +259,14 @@ impl<'a> Work<'a> {
             return Err(Stop::NoVolume { reasons: column.not_tested });
         }
         let lost_leases_at_logged_moment = is_replay.then(|| Estimate::lost_leases(&logged));
-        Ok((Column { lost_leases_at_logged_moment, ..self.with_timeouts(column, settings, variant) }, runs))
+        Ok((Column { lost_leases_at_logged_moment, ..self.with_timeouts(column, variant) }, runs))
     }
 
     /// Adds to a column what follows from the settings of its `variant` without any run.
-    fn with_timeouts(&self, column: Column, settings: &Settings, variant: &Scenario) -> Column {
+    fn with_timeouts(&self, column: Column, variant: &Scenario) -> Column {
         let (setting, io_timeout) = (scripted::setting(variant), scripted::io_timeout(variant));
-        // Without a kill command, or without a watchdog, no_path_retry does not decide about a reset.
-        let groups = &variant.lvm.groups;
-        let must_end_in_time =
-            groups.is_empty() || groups.iter().any(|group| group.kill_command.is_some() && group.has_watchdog);
-        let retries = settings.value("no_path_retry").and_then(|text| text.parse::<Retries>().ok());
+        let (groups, hazards) = (&variant.lvm.groups, self.hazards_of(variant));
+        let has_no_mark = |it: &&Hazard| !matches!(it, Hazard::LongWait | Hazard::ShortWatchdog);
         let hangs = variant.lvm.release.hangs_in_adoption();
         Column {
             io_timeout,
@@ -272,7 +275,8 @@ impl<'a> Work<'a> {
             adoption_fails: groups.iter().any(|group| group.adopt && (group.persist || hangs)),
             needs_fencing: lacks_timeout(variant),
             fences_itself: lacks_timeout(variant) && !stays_blocked(variant),
-            can_reset_hosts: must_end_in_time && retries.is_some_and(|retries| !retries.fits(&setting)),
+            can_reset_hosts: hazards.contains(&Hazard::LongWait),
+            hazard: hazards.iter().find(has_no_mark).map(|it| it.words()),
             watchdog: setting.watchdog as u32,
             watchdog_too_short: watchdog_warning(setting.watchdog).is_some(),
             ..column

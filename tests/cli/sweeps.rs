@@ -30,7 +30,10 @@ fn the_edge_is_the_advice_of_tune_and_each_bad_point_can_be_repeated() {
     for again in points.iter().filter_map(|point| point["again"].as_str()) {
         assert_has(&run(&folder, again.trim_start_matches("leaselab "), 1), &["I-UP"]);
     }
-    assert_has(&read(&folder.join("s.html")), &["good: 17 to 18", "The price if a host dies"]);
+    assert_has(
+        &read(&folder.join("s.html")),
+        &["good: 17 to 18", "The price if a host dies", "The file has 10, outside"],
+    );
     assert_has(&read(&folder.join("s.csv")), &["io_timeout,17,good,100,0,"]);
 }
 
@@ -60,7 +63,7 @@ fn a_value_without_a_bad_run_is_not_good_if_it_is_unsafe_or_untested() {
     assert_has(&run(&folder, other_name, 0), &["is unsafe"]);
     assert_ne!(standings(&points(&folder, "latency=15s --seeds 2")), ["good"]);
     let text = run(&folder, "what-if ROOT/tests/data/served/two-cuts.toml --sweep outage=10,50 --seeds 2", 0);
-    assert_has(&text, &["50s is not tested. The cut of line"]);
+    assert_has(&text, &["50s is not tested. In 2 of 2 runs, cut (line 4) never happened"]);
 }
 
 #[test]
@@ -76,5 +79,75 @@ fn a_drawn_range_names_the_sweep_and_bad_values_are_refused() {
         ("io_timeout=5..9 --set io_timeout=7", "each key once"),
     ] {
         assert_misuse(&leaselab_in(&folder, &format!("what-if my.toml --sweep {options}")), &[words]);
+    }
+}
+
+#[test]
+fn a_late_write_and_old_memory_are_split_brains() {
+    let folder = folder("sweep-late");
+    for file in ["ROOT/tests/data/served/killed-with-threads.toml", "vm-late-guest-write", "vm-outdated-memory"] {
+        for (option, key) in [("--sweep", "points"), ("--set", "columns")] {
+            let text = run(&folder, &format!("what-if {file} {option} kill_grace=40 --seeds 8 --json s.json"), 0);
+            assert!(json(&folder.join("s.json"))[key][0]["split_brains"]["value"].as_f64() > Some(0.0), "{text}");
+            assert!(text.contains("split brain") && !text.contains("two owners of"), "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_value_whose_runs_lack_one_of_the_faults_is_not_tested() {
+    let folder = folder("sweep-lacking");
+    let common = "cluster.hosts = 2\nvm = [{ lease = 'R1', on = 'B' }]\nrun.duration = '300s'\ndisk.sector = 4096\n\
+        faults = { mix = 'uniform', torn = { one_in = 2, lasts = '1s' } }\n[[event]]\nat = '100s'\ndo = 'cut'\nlasts = '5s'\n";
+    for (more, sweep, expected) in [
+        ("", "torn=2,1000000", ["good", "not-tested"]),
+        ("", "power-loss=5h,6h", ["not-tested"; 2]),
+        (
+            "[[event]]\nafter = 'renewal'\nof = 'A'\nnth = 22\nhost = 'A'\ndo = 'power-loss'",
+            "io_timeout=5,20",
+            ["good", "not-tested"],
+        ),
+    ] {
+        std::fs::write(folder.join("my.toml"), format!("{common}{more}")).unwrap();
+        assert_eq!(standings(&points(&folder, &format!("{sweep} --seeds 2"))), expected, "{sweep}");
+    }
+}
+
+#[test]
+fn the_picture_marks_the_value_of_the_file() {
+    let folder = desk("present", "controller-failover");
+    for (sweep, value) in [("sanlock-timeout=5,15", "10"), ("outage=1min,2min", "90s"), ("no_path_retry=12,20", "16")] {
+        points(&folder, &format!("{sweep} --seeds 1"));
+        assert_has(
+            &read(&folder.join("s.html")),
+            &["class=present style='left:50.00%'", &format!("dashed line: {value},")],
+        );
+    }
+}
+
+#[test]
+fn what_is_unsafe_in_a_sweep_is_never_best_or_advised() {
+    let folder = desk("hazards", "controller-failover");
+    run(&folder, "scenario new host-dies --product ovirt --storage nfs --hosts 2 -o nfs.toml", 0);
+    for (options, words) in [
+        ("my.toml --set io_timeout=5 --outage 10s", "io_timeout=5 can reset hosts"),
+        ("nfs.toml --set retrans=60", "retrans=60 can reset hosts"),
+        ("my.toml --set kill_grace=55", "before sanlock sends SIGKILL"),
+        ("my.toml --set io_timeout=40 --outage 200s --profile sanlock_5_1", "after each join"),
+    ] {
+        assert_has(&run(&folder, &format!("what-if {options} --seeds 8 --json w.json"), 0), &[words]);
+        let found = json(&folder.join("w.json"));
+        assert!(found["best"] != found["columns"][1]["settings"] && found["advice"].is_null(), "{found}");
+    }
+    assert_eq!(standings(&points(&folder, "kill_grace=49,50 --outage 20s --seeds 1")), ["good", "unsafe"]);
+}
+
+#[test]
+fn a_lesser_rule_counts_unless_the_file_expects_its_violation() {
+    let folder = folder("sweep-lesser");
+    let example = read(&crate::support::root().join("examples/three-faults.toml"));
+    for (text, bad_runs) in [(example.as_str(), 0), (example.split("\n[expect]").next().unwrap(), 1)] {
+        std::fs::write(folder.join("my.toml"), text).unwrap();
+        assert_eq!(points(&folder, "io_timeout=30 --seeds 4..5")[0]["bad_runs"], bad_runs);
     }
 }

@@ -99,7 +99,7 @@ fn each_kind_of_setting_has_its_effect_whatever_the_threads() {
     assert_eq!([0, 1].map(|column| queued["columns"][column]["resets"]["value"].as_f64()), [Some(0.0), Some(1.0)]);
     assert_eq!(queued, what_if(&folder, &format!("{command} --jobs 3")));
     let answer = |set: &str| what_if(&folder, &format!("vm-back-too-late --seeds 0..40 --set {set}"))["answer"].clone();
-    assert_eq!(answer("watchdog=30"), "watchdog=30 has the shortest downtime");
+    assert_eq!(answer("watchdog=30,no_path_retry=12"), "watchdog=30,no_path_retry=12 has the shortest downtime");
     assert_eq!(answer("TimeoutToResetVdsInSeconds=200"), "The present setting has the shortest downtime");
 }
 
@@ -123,4 +123,34 @@ fn a_wrong_setting_is_misuse_in_one_line() {
             "{arguments}: {error}"
         );
     }
+}
+
+#[test]
+fn each_mount_has_its_own_price_with_each_choice() {
+    use explain::settings::{HARD_RISK, NFS_3_LATE_WRITES, NFS_4_RESETS, SOFT_LATE_WRITES};
+    let folder = folder("what-if-nfs");
+    let check = |[one, two]: [&str; 2], options: &str, expected: &[(&str, &str)]| {
+        let text = format!(
+            "storage = [{{ name = 'a', kind = 'nfs'{one} }}, {{ name = 'b'{two} }}]\nrun.duration = '60s'\n\
+             vm = [{{ lease = 'R1', storage = 'a' }}, {{ storage = 'b' }}]"
+        );
+        std::fs::write(folder.join("n.toml"), &text).expect("it can be written");
+        let expected = expected.iter().map(|(place, price)| format!("Storage {place}: {price}"));
+        assert_eq!(
+            what_if(&folder, &format!("n.toml {options} --seeds 1"))["warnings"],
+            Value::from_iter(expected),
+            "{text}"
+        );
+    };
+    check(["", ""], "--sweep kill_grace=40", &[("a", SOFT_LATE_WRITES), ("a", NFS_3_LATE_WRITES), ("a", NFS_4_RESETS)]);
+    check(
+        [", hard = true", ", kind = 'nfs', vers = '4.2'"],
+        "--set io=threads",
+        &[("a (io=threads)", NFS_3_LATE_WRITES), ("a (as it is)", HARD_RISK), ("b", NFS_4_RESETS)],
+    );
+    check(
+        [", vers = '4.2'", ""],
+        "--set vers=3",
+        &[("a (vers=3)", SOFT_LATE_WRITES), ("a (vers=3)", NFS_3_LATE_WRITES), ("a (as it is)", NFS_4_RESETS)],
+    );
 }

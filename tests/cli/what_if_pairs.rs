@@ -87,9 +87,10 @@ fn chance_is_seldom_a_clear_difference() {
 fn a_watchdog_that_tune_refuses_is_never_best() {
     let folder = folder("pairs-watchdog");
     leaselab_in(&folder, "scenario new host-dies -o h.toml");
-    let found = what_if(&folder, "h.toml --set watchdog=2 --set watchdog=9 --set watchdog=10 --seeds 2");
+    let sets = [2, 9, 10].map(|seconds| format!("--set watchdog={seconds},no_path_retry=4")).join(" ");
+    let found = what_if(&folder, &format!("h.toml {sets} --seeds 2"));
     assert_eq!(columns(&found, "watchdog_too_short"), [true.into(), true.into(), Value::Null]);
-    assert_eq!((&found["best"], list(&found["warnings"]).len()), (&"watchdog=10".into(), 1), "{found}");
+    assert_eq!((&found["best"], list(&found["warnings"]).len()), (&"watchdog=10,no_path_retry=4".into(), 1), "{found}");
 }
 
 #[test]

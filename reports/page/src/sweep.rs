@@ -13,11 +13,12 @@ pub fn page(sweep: &Sweep, title: &str, again: &str) -> String {
     let axis = Axis::of(sweep);
     let plots = html!(
         "<figure><figcaption><h2>The harm with each {}</h2><p class=key>The scenario: {}</p></figcaption>\
-         <p class=key><span><i class='sw good'></i>good: {}</span> <span><i class='sw gone'></i>bad</span></p>{}{}\
-         <p class=small>Each vertical line is a 95 % interval. {} {}</p></figure>\n",
+         <p class=key><span><i class='sw good'></i>good: {}</span> <span><i class='sw gone'></i>bad</span> {}</p>{}{}\
+         <p class=small>Each solid vertical line is a 95 % interval. {} {}</p></figure>\n",
         sweep.setting,
         lease_core::printable::shown(title).to_string(),
         sweep.goal(),
+        axis.key_of_present(),
         html!("<div class='curve names'>{}</div>", axis.bands(true)),
         sweep.curves().iter().map(|curve| axis.plot(curve)).collect::<Html>(),
         sweep.caption(),
@@ -78,6 +79,19 @@ impl<'a> Axis<'a> {
         format!("{:.2}", 100.0 * self.window.share(number))
     }
 
+    /// Returns the place of the file's value. `None`: it has none within the plots.
+    fn present(&self) -> Option<String> {
+        self.sweep.present.filter(|it| (self.window.from..=self.window.to).contains(it)).map(|it| self.x(it))
+    }
+
+    fn key_of_present(&self) -> Html {
+        match (self.sweep.present_value(), self.present()) {
+            (Some(value), Some(_)) => html!("<span>dashed line: {}, as in the file</span>", value),
+            (Some(value), None) => html!("<span>The file has {}, outside the plots.</span>", value),
+            (None, _) => Html::default(),
+        }
+    }
+
     /// Colours each stretch up to the middle between it and the next.
     fn bands(&self, has_names: bool) -> Html {
         let (mut from, mut rest) = (self.window.from, &self.sweep.points[..]);
@@ -110,6 +124,7 @@ impl<'a> Axis<'a> {
         // The upper fifth is left for the labels.
         let y = |figure: f64| format!("{:.2}", 100.0 - 78.0 * figure / top);
         let (mut line, mut intervals, mut marks) = (String::new(), String::new(), Vec::new());
+        marks.extend(self.present().map(|x| html!("<span class=present style='left:{}%'></span>", x)));
         for (point, figure) in figures() {
             let (x, high) = (self.x(point.number), figure.high.unwrap_or(top));
             line += &format!("{x},{} ", y(figure.value));

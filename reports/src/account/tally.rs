@@ -5,7 +5,7 @@ use super::outage::downtimes;
 use super::spans::{Span, Spans, State};
 use super::{Names, Subject};
 use model::harm::RunHarm;
-use model::history::Volumes;
+use model::history::{Property, Volumes};
 use model::holders::Protected;
 use model::setup::ResourceIx;
 use model::{Event, Instant, Sink};
@@ -41,22 +41,40 @@ pub struct Harm {
     pub breaks_limits: bool,
     /// How often each fault took effect, if it did.
     pub fired: Vec<(&'static str, u64)>,
-    /// The lines of the cuts in the script that have not happened.
-    pub missed_cuts: Vec<usize>,
+    /// The rules that the run has violated, in their order, up to the first two owners of a lease.
+    pub violated: Vec<Property>,
     /// What the run has tested.
     pub tested: Tested,
     /// Each single reset, kill and downtime, and the hosts that never joined.
     pub details: RunHarm,
 }
 
+impl Harm {
+    /// Whether two hosts owned or changed one thing. A late write or old memory does that without any time in which
+    /// both had it.
+    pub(crate) fn has_split_brain(&self) -> bool {
+        use Property::{ActiveVolume, Exclusion, GroupMetadata, Image, OneCopy, PoolManager, Volume};
+        let rules = [Exclusion, ActiveVolume, GroupMetadata, OneCopy, Image, PoolManager, Volume];
+        self.two_owners > 0 || self.written_twice > 0 || rules.iter().any(|rule| self.violated.contains(rule))
+    }
+}
+
 /// Runs a case to its end, whatever rule it breaks, and counts its harm. Returns `None` if `go_on` ends it earlier.
 pub fn harm(case: Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Harm> {
-    // Without checks, no violation ends the run.
-    let case = Case { blind: true, ..case };
+    let case = Case { wanted: Some(Property::Exclusion), ..case };
+    let checked = measure(&case, go_on)?;
+    if !checked.has_split_brain() {
+        return Some(checked);
+    }
+    // Only a run without checks goes on for as long as its split brain lasts.
+    Some(Harm { violated: checked.violated, ..measure(&Case { blind: true, ..case }, go_on)? })
+}
+
+fn measure(case: &Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Harm> {
     let (names, spans, volumes) =
         (Names(&case.setup), Spans::default(), Volumes::with_vm_disks(case.scenario.lvm.vm_disks()));
     let mut tally = Tally { names, spans, volumes, written: BTreeSet::new() };
-    let report = RunRequest::of(&case).sink(&mut tally).go_on(|_| go_on()).run();
+    let report = RunRequest::of(case).sink(&mut tally).go_on(|_| go_on()).run();
     let mut tested = Tested::default();
     tested.add_compared(case.scenario, &report);
     let RunReport { outcome, harm: details, breaks_limits, unused, .. } = report;
@@ -65,9 +83,7 @@ pub fn harm(case: Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Harm> {
     let restarts = downtimes(&spans).into_values().flatten().filter(|(_, to)| *to != Instant::NEVER);
     let is_used_volume = |protected| matches!(protected, Protected::Volume(_)) && !unused.contains(&protected);
     let wait = |(micros, is_over)| if is_over { Wait::Over(micros) } else { Wait::Longer(micros) };
-    let events = case.scenario.script.iter().zip(&outcome.happened);
-    let missed =
-        events.filter(|(event, has_happened)| !**has_happened && scenarios::moments::is_outage(case.scenario, event));
+    let last = outcome.verdict.property().and_then(Property::from_id);
     (!outcome.stopped).then(|| Harm {
         has_lost_leases: details.has_lost_leases,
         killed: details.kills.iter().filter(|kill| !matches!(kill.it, Protected::Volume(_))).count() as u64,
@@ -81,7 +97,7 @@ pub fn harm(case: Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Harm> {
         restarts: restarts.map(|(from, to)| Wait::Over(to.micros_since(from))).collect(),
         has_asserted: matches!(outcome.verdict, Verdict::Asserted { .. }),
         breaks_limits,
-        missed_cuts: missed.map(|(event, _)| event.line).collect(),
+        violated: outcome.passed.iter().copied().chain(last).collect(),
         fired: outcome.fired.iter().filter(|(_, times)| *times > 0).map(|(fault, times)| (fault.id(), times)).collect(),
         tested,
         details,

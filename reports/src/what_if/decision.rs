@@ -100,7 +100,7 @@ impl Comparison {
         if let Decision::Best(index, words) = self.decide() { Some((index, words)) } else { None }
     }
 
-    /// Finds the best column. Settings that were not tested, can reset hosts, keep them from joining, or with which two
+    /// Finds the best column. Settings that were not tested, have a hazard, keep hosts from joining, or with which two
     /// hosts wrote to a volume, never are. Nor is an io_timeout that is too short for the outage, if one of those is
     /// long enough, or a setting that has shown more split brain than another.
     ///
@@ -115,6 +115,7 @@ impl Comparison {
         let is_rest_dangerous = left.len() == 1;
         let mut contest = Contest { comparison: self, left, reason: None, losers: Vec::new(), trades: Vec::new() };
         contest.prefer_least(Kind::TwoOwnersSeconds);
+        contest.prefer_least(Kind::SplitBrains);
         contest.prefer_least(Kind::BreaksLimits);
         contest.prefer_least(Kind::Resets);
         if !self.is_incident {
@@ -177,7 +178,10 @@ impl Comparison {
     /// Whether a column has shown more split brain than another. The difference need not be clear: a split brain is
     /// often too rare for that, and a single one can destroy data.
     pub(super) fn has_more_split_brain(&self, column: &Column) -> bool {
-        self.telling_columns().any(|other| other.two_owners_seconds.value < column.two_owners_seconds.value)
+        self.telling_columns().any(|other| {
+            other.split_brains.value < column.split_brains.value
+                || other.two_owners_seconds.value < column.two_owners_seconds.value
+        })
     }
 
     /// Takes the calculated advice back if the runs speak against it: a column has more split brain, and no safer
@@ -196,7 +200,7 @@ impl Comparison {
 
     /// Whether a column takes part in the contest.
     fn may_win(&self, column: &Column) -> bool {
-        let is_dangerous = column.can_reset_hosts
+        let is_dangerous = column.is_hazardous()
             || self.shortens_watchdog_too_much(column)
             || column.has_two_writers()
             || self.keeps_hosts_out(column)
@@ -205,7 +209,7 @@ impl Comparison {
             return false;
         }
         if !self.is_incident {
-            return column.is_enough || !self.columns.iter().any(|other| other.is_enough && other.can_reset_hosts);
+            return column.is_enough || !self.columns.iter().any(|other| other.is_enough && other.is_hazardous());
         }
         // With volumes, a loss of the leases costs the whole host, so it also helps to avoid that.
         let has_resets = self.has_volumes && self.columns.iter().any(|other| other.resets.value > 0.0);

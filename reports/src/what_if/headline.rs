@@ -12,6 +12,7 @@ impl Comparison {
             (column.has_two_writers(), "two writers"),
             (column.can_reset_hosts, "can reset hosts"),
             (self.shortens_watchdog_too_much(column), "watchdog too short"),
+            (column.hazard.is_some(), "unsafe"),
             (self.adopts_in_vain(column), "adoption fails"),
             (self.keeps_hosts_out(column), "hosts cannot join"),
             (!column.is_tested(), "not tested"),
@@ -42,6 +43,9 @@ impl Comparison {
         }
         if let Some(column) = self.columns.iter().find(|column| self.shortens_watchdog_too_much(column)) {
             answer += &format!("; with {}, the watchdog is too short", column.name_within());
+        }
+        if let Some((column, hazard)) = self.columns.iter().find_map(|column| Some((column, column.hazard?))) {
+            answer += &format!("; with {}, {hazard}", column.name_within());
         }
         // That hosts cannot join is a result of the runs.
         let untested = self.columns.iter().filter(|column| !column.is_tested() && !self.keeps_hosts_out(column));
@@ -110,20 +114,26 @@ impl Comparison {
     pub fn danger(&self) -> Option<String> {
         let late = if self.has_volumes { "the kill command cannot end" } else { "a VM cannot be killed" };
         let text = format!(
-            "With such a no_path_retry, multipath queues I/O for so long that {late} in time. In a long outage, the \
-             watchdog then resets its whole host. `leaselab tune` states the highest safe no_path_retry."
+            "With such settings, I/O waits for the storage so long that {late} in time. In a long outage, the watchdog \
+             then resets its whole host. `leaselab tune` states the no_path_retry or the mount options that fit."
         );
         self.columns.iter().any(|column| column.can_reset_hosts).then_some(text)
     }
 
     /// Explains the words of the table and its marks, in sentences.
     pub(super) fn terms(&self) -> Vec<&'static str> {
-        let mut sentences = Vec::new();
+        let mut sentences = vec![match self.has_volumes {
+            true => "A volume is out of use while no host can write to it.",
+            false => "Downtime includes the wait for the storage.",
+        }];
+        if self.columns.iter().any(|column| column.runs_breaking_limits.is_some()) {
+            sentences.push("The limits are the file's `never` and `max_downtime`.");
+        }
         if self.columns.iter().any(Column::is_present) {
             sentences.push("The column \"as it is\" has the scenario's own settings.");
         }
         if self.columns.iter().any(|column| column.two_owners_seconds.value > 0.0) {
-            sentences.push("Split brain is the time in which two hosts own one lease.");
+            sentences.push("Split brain per run is the time in which two hosts own one lease.");
         }
         if self.columns.iter().any(|column| self.adopts_in_vain(column)) {
             sentences.push("Adoption means that a new lvmlockd takes over the locks of one that has crashed.");
@@ -139,6 +149,9 @@ impl Comparison {
     pub fn what_to_do(&self) -> String {
         let mut text = match (&self.advice, self.winner().map(|index| &self.columns[index])) {
             (Some(advice), _) => advice.text.clone(),
+            (None, _) if self.columns.iter().all(|column| column.split_brains.value > 0.0) => {
+                "None of these settings prevents the split brain. `leaselab simulate` shows its cause.".to_owned()
+            }
             (None, Some(best)) if best.is_present() => "These runs give no reason for a change.".to_owned(),
             (None, Some(best)) => {
                 format!(

@@ -29,6 +29,7 @@ const NAMES_MAX: usize = 3;
 #[serde(rename_all = "snake_case")]
 pub(super) enum Kind {
     TwoOwnersSeconds,
+    SplitBrains,
     BreaksLimits,
     Resets,
     Killed,
@@ -40,8 +41,9 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    const ALL: [Kind; 9] = [
+    const ALL: [Kind; 10] = [
         Kind::TwoOwnersSeconds,
+        Kind::SplitBrains,
         Kind::BreaksLimits,
         Kind::Resets,
         Kind::Killed,
@@ -57,6 +59,7 @@ impl Kind {
         let is_zero = |estimate: Estimate| estimate.value == 0.0;
         match self {
             Kind::TwoOwnersSeconds => is_zero(column.two_owners_seconds),
+            Kind::SplitBrains => is_zero(column.split_brains),
             Kind::BreaksLimits => column.runs_breaking_limits.unwrap_or(0) == 0,
             Kind::Resets => is_zero(column.resets),
             Kind::Killed => is_zero(column.killed),
@@ -75,6 +78,7 @@ impl Kind {
         let shorter = |time: &str| ["no", "the shortest", "a shorter"].map(|amount| format!("has {amount} {time}"));
         match self {
             Kind::TwoOwnersSeconds => shorter("time with two owners"),
+            Kind::SplitBrains => fewer("has", "split brains"),
             Kind::BreaksLimits => fewer("breaks the scenario's limits in", "runs"),
             Kind::Resets => fewer("resets", "hosts"),
             Kind::Killed => fewer("kills", things),
@@ -92,6 +96,7 @@ impl Kind {
         let downtimes = || run.details.total_downtimes().into_iter();
         match self {
             Kind::TwoOwnersSeconds => of_cluster(run.two_owners),
+            Kind::SplitBrains => of_cluster(run.has_split_brain().into()),
             Kind::BreaksLimits => of_cluster(run.breaks_limits.into()),
             Kind::Resets => of_cluster(run.resets),
             Kind::LostLeases => of_cluster(run.has_lost_leases.into()),

@@ -4,8 +4,12 @@ mod words;
 
 use super::{Column, Comparison, Estimate};
 use crate::account::Harm;
-use scenarios::{Scenario, Wait, moments};
+use model::history::Property;
+use scenarios::{Expected, ProfileName, Scenario, Wait, moments};
 use serde::Serialize;
+
+/// The rules that judge `restart_within` and `active_within`.
+const LIMITS_ON_TIME: [Property; 2] = [Property::Up, Property::Reactivation];
 
 /// What a sweep says about a value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
@@ -14,7 +18,8 @@ use serde::Serialize;
 pub enum Standing {
     /// No run was bad.
     Good,
-    /// A run had a split brain or broke a limit of the file. Without limits, a kill or a reset is bad.
+    /// A run had a split brain, or broke a limit of the file or a rule that it expects to hold. Without limits,
+    /// a kill or a reset is bad.
     Bad,
     /// No run was bad, but the runs could not have shown harm.
     NotTested,
@@ -37,6 +42,9 @@ pub struct Point {
     reason: Option<String>,
     runs: usize,
     bad_runs: usize,
+    /// The worst rule that a run without a split brain has broken unexpectedly.
+    #[serde(skip)]
+    lesser_rule: Option<Property>,
     split_brains: Estimate,
     /// Without those that the file allows by `kills_allowed_on`.
     kills: Estimate,
@@ -59,13 +67,18 @@ impl Point {
         column: &Column,
         runs: &[Harm],
         variant: &Scenario,
+        profile: ProfileName,
         again: impl Fn(usize) -> String,
     ) -> Point {
         let (has_limits, allowed) = (moments::has_limits(variant), variant.forbidden().kills_allowed_on);
-        let is_split = |run: &Harm| run.two_owners > 0 || run.written_twice > 0;
+        let is_split = Harm::has_split_brain;
+        let lesser_rule = |run: &Harm| unexpected_rule(run, variant.expected(profile)).filter(|_| !is_split(run));
         let has_kill = |run: &Harm| run.details.kills.iter().any(|kill| !allowed.contains(kill.host));
-        let is_bad =
-            |run: &Harm| is_split(run) || if has_limits { run.breaks_limits } else { has_kill(run) || run.resets > 0 };
+        let is_harmed = |run: &Harm| match has_limits {
+            true => run.breaks_limits || run.violated.iter().any(|rule| LIMITS_ON_TIME.contains(rule)),
+            false => has_kill(run) || run.resets > 0,
+        };
+        let is_bad = |run: &Harm| is_split(run) || is_harmed(run) || lesser_rule(run).is_some();
         let bad = (0..runs.len()).filter(|index| is_bad(&runs[*index])).collect::<Vec<_>>();
         let worst = bad.iter().rev().max_by_key(|index| (is_split(&runs[**index]), runs[**index].resets > 0));
         let gap = column.not_tested.first().cloned().or_else(|| gap_in(runs, has_limits));
@@ -84,6 +97,7 @@ impl Point {
             reason,
             runs: runs.len(),
             bad_runs: bad.len(),
+            lesser_rule: runs.iter().filter_map(lesser_rule).min_by_key(|rule| rule.rule().rank),
             split_brains: Estimate::share(runs, is_split),
             kills: Estimate::share(runs, has_kill),
             resets: Estimate::share(runs, |run| run.resets > 0),
@@ -105,18 +119,13 @@ impl Point {
     }
 }
 
+/// Returns the first rule that a run has broken, unless the file expects that. Later ones may only follow from it.
+fn unexpected_rule(run: &Harm, expected: &Expected) -> Option<Property> {
+    run.violated.iter().copied().find(|rule| !LIMITS_ON_TIME.contains(rule)).filter(|rule| !expected.names(rule.id()))
+}
+
 /// Says why runs without harm prove nothing. `None`: they do.
 fn gap_in(runs: &[Harm], has_limits: bool) -> Option<String> {
-    if let Some(line) = runs
-        .iter()
-        .flat_map(|run| &run.missed_cuts)
-        .next()
-        .filter(|_| 2 * runs.iter().filter(|run| !run.missed_cuts.is_empty()).count() > runs.len())
-    {
-        return Some(format!(
-            "The cut of line {line} did not happen in most runs: an earlier one may still have lasted."
-        ));
-    }
     if runs.iter().any(|run| !run.details.never_joined.is_empty()) {
         return Some("A host has never joined.".to_owned());
     }
@@ -175,6 +184,8 @@ pub struct Sweep {
     scenario: String,
     profile: &'static str,
     pub setting: String,
+    /// The value of the file, as [`Point::number`]. `None`: it has no single one.
+    pub present: Option<f64>,
     has_limits: bool,
     /// The file's `max_downtime`.
     downtime_seconds_max: Option<f64>,
@@ -197,6 +208,7 @@ impl Sweep {
             scenario: comparison.scenario.clone(),
             profile: comparison.profile,
             setting: setting.to_owned(),
+            present: None,
             has_limits: moments::has_limits(scenario),
             downtime_seconds_max: scenario.forbidden().downtime_micros_max.map(|micros| micros as f64 / 1e6),
             warnings: warnings.chain(of_good.before_a_change()).collect(),

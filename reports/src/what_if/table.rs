@@ -14,12 +14,16 @@ enum Place {
 }
 
 impl Comparison {
-    /// Says what the table shows, if it has the intervals.
+    /// Says what was run, and explains the words and the intervals of the table.
     pub fn caption(&self) -> String {
-        format!("{} In brackets is the range in which the true figure lies, with 95 % confidence.", self.introduction())
+        let terms = self.terms().join(" ");
+        format!(
+            "{} {terms} In brackets is the range in which the true figure lies, with 95 % confidence.",
+            self.introduction()
+        )
     }
 
-    /// Says what was run, and explains the words of the table.
+    /// Says what was run.
     #[doc(hidden)]
     pub fn introduction(&self) -> String {
         let sanlock = match self.profile.parse() {
@@ -31,31 +35,16 @@ impl Comparison {
             _ => format!("--profile {}", self.profile),
         };
         let (scenario, runs) = (&self.scenario, counted(self.runs, "run"));
-        let mut text = format!("Each setting got {runs} of the scenario {scenario}, simulated with {sanlock}.");
+        let mut text = format!("Each setting got {runs} of {scenario} with {sanlock}.");
         if self.columns.iter().any(|column| column.lost_leases_at_logged_moment.is_some()) {
             text += " The outage is as long as the logged one. Except in the row for the logged moment, it begins at \
                      a random moment, since its timing matters. What people did afterwards is left out.";
         } else if self.draws_moment {
-            text += " Each run moves the outage to a new moment, since its timing matters.";
-        }
-        if self.advice.is_some() || self.columns.iter().any(|column| column.io_timeout != self.io_timeout) {
-            text += " io_timeout is how long sanlock waits for one I/O.";
-        }
-        if self.has_volumes {
-            text += " A volume is out of use while no host can write to it.";
-        } else {
-            text += " Downtime includes the wait for the storage.";
+            text += " Each run moves the outage to a new moment.";
         }
         if self.columns.iter().any(|column| column.still_down.value > 0.0) {
             let end = if self.has_volumes { "a host had the volume active again" } else { "the restart" };
             text += &format!(" \"Over\" means that runs ended before {end}.");
-        }
-        if self.broken_limits().is_some() {
-            text += " The scenario file limits downtime, or forbids kills, resets or failed writes. The table counts \
-                the runs that break those limits.";
-        }
-        for sentence in self.terms() {
-            text += &format!(" {sentence}");
         }
         text
     }
@@ -86,6 +75,7 @@ impl Comparison {
         add(killed, count, Place::Chart, |column| Some(column.killed));
         add("VMs paused per run", count, Place::Table, |column| Some(column.paused));
         add("Hosts reset per run", count, Place::Chart, |column| Some(column.resets));
+        add("Runs with a split brain", percent, Place::Chart, |column| Some(column.split_brains));
         add("Split brain per run", (1.0, 2, " s", 1.0), Place::Chart, |column| Some(column.two_owners_seconds));
         add("Volumes with two writers", count, Place::Chart, |column| column.volumes_written_twice);
         add("Volumes with I/O errors", count, Place::Table, |column| column.volumes_with_failed_writes);
@@ -134,13 +124,13 @@ impl Comparison {
     pub fn never(&self) -> Option<String> {
         let reset: (&str, Measure) = ("a reset of a host", |column| Some(column.resets));
         let harms: Vec<(&str, Measure)> = if self.has_volumes {
-            vec![reset, ("two hosts that wrote to one volume", |column| column.volumes_written_twice)]
+            vec![reset, ("two hosts that wrote to one volume", |column| Some(column.split_brains))]
         } else {
             let kill = if self.has_machines { "a killed VM" } else { "a killed program" };
             vec![
                 (kill, |column| Some(column.killed)),
                 reset,
-                ("two owners of a lease", |column| Some(column.two_owners_seconds)),
+                ("two owners of a lease", |column| Some(column.split_brains)),
             ]
         };
         let is_absent = |measure: Measure| self.columns.iter().filter_map(measure).all(|harm| harm.value == 0.0);

@@ -50,7 +50,7 @@ impl Comparison {
 
     /// Whether a setting is dangerous, was not tested, or did more harm than downtime.
     pub fn needs_care(&self) -> bool {
-        let is_doubtful = |column: &Column| column.watchdog_too_short || !column.is_tested();
+        let is_doubtful = |column: &Column| column.watchdog_too_short || column.is_hazardous() || !column.is_tested();
         self.danger().is_some() || self.worst_damage().is_some() || self.columns.iter().any(is_doubtful)
     }
 
@@ -70,12 +70,15 @@ impl Comparison {
             let were = if harm.value * (self.runs as f64) < 1.5 { "was" } else { "were" };
             format!("{} {were} killed in {runs}", total(harm, thing))
         };
-        let harms: [(Measure, Words<'_>); 7] = [
+        let harms: [(Measure, Words<'_>); 8] = [
             (|column| column.volumes_written_twice, &|harm| {
                 format!("two hosts wrote to {} in {runs}", total(harm, "volume"))
             }),
             (|column| Some(column.two_owners_seconds), &|harm| {
                 format!("{runs} had {:.0} s of split brain", (harm.value * self.runs as f64).max(1.0))
+            }),
+            (|column| Some(column.split_brains), &|harm| {
+                format!("{} of {} had a split brain", total(harm, "run"), self.runs)
             }),
             (|column| Some(column.resets), &|harm| format!("the watchdog reset {} in {runs}", total(harm, "host"))),
             (|column| Some(column.killed), &killed),

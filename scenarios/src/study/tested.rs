@@ -5,11 +5,11 @@ use lease_core::printable::shown;
 use model::holders::Protected;
 use model::manager::PowerManagement;
 use model::setup::{HostSet, Process, ResourceIx};
-use scenario_file::faults::Trigger;
+use scenario_file::faults::{Fault, Trigger};
 use scenario_file::moments;
 use scenario_file::origin::is_users;
 use scenario_file::reader::{BadScenario, MistakeKind};
-use scenario_file::scenario::Scenario;
+use scenario_file::scenario::{Scenario, ScriptedEvent};
 use scenario_run::report::{OnItsWay, RunReport};
 use serde::{Deserialize, Serialize};
 
@@ -48,6 +48,10 @@ enum SpotKind {
     NeverHappened,
     /// A random fault did not happen, although an event with the same fault may have. The same holds here.
     NeverDrawn,
+    /// A compared run lacked a fault of the script. That counts if it holds for most runs.
+    LackedEvent,
+    /// A compared run lacked a random fault. That counts only if it holds for all runs.
+    LackedFault,
     LateEvent,
     StillDown,
     /// `restart_within` or `active_within` stayed undecided.
@@ -85,6 +89,11 @@ impl Tested {
     /// because it is never down and so makes its settings look better.
     pub fn add_compared(&mut self, scenario: &Scenario, report: &RunReport) {
         self.add(scenario, report);
+        if report.is_whole_run() && !report.ends_campaign() {
+            for (kind, of) in lacked_faults(scenario, report) {
+                self.add_spot(BlindSpot { kind, of, runs: 1, seed: report.outcome.seed });
+            }
+        }
         if report.is_whole_run()
             && !report.ends_campaign()
             && (report.breaks_limits || !bears_on_limits(SpotKind::NeverRan, scenario))
@@ -113,6 +122,11 @@ impl Tested {
                 reasons.push(self.words(spot));
             }
         }
+        for reason in self.blind_spots.iter().filter_map(|spot| self.lack(spot)) {
+            if !reasons.contains(&reason) {
+                reasons.push(reason);
+            }
+        }
         let sentence = |reason: String| format!("{}{}.", reason[..1].to_uppercase(), &reason[1..]);
         let mut sentences = reasons.into_iter().map(sentence).collect::<Vec<_>>();
         let has_hit = if has_faults(scenario) { self.runs_with_hit > 0 } else { scenario.latency.high >= SLOW };
@@ -120,6 +134,17 @@ impl Tested {
             sentences.push(self.exposure(scenario));
         }
         sentences
+    }
+
+    /// Returns the words for a fault that too many compared runs have lacked. `None`: the blind spot is not of that kind.
+    fn lack(&self, spot: &BlindSpot) -> Option<String> {
+        let counts = match spot.kind {
+            SpotKind::LackedEvent => 2 * spot.runs > self.runs,
+            SpotKind::LackedFault => spot.runs == self.runs,
+            _ => false,
+        };
+        let cause = self.blind_spots.iter().find(|other| other.kind == SpotKind::LateEvent && other.of == spot.of);
+        counts.then(|| self.words(cause.unwrap_or(spot)))
     }
 
     /// Adds the runs of later seeds.
@@ -156,6 +181,8 @@ impl Tested {
             | SpotKind::NotStarted
             | SpotKind::NotCalm => true,
             SpotKind::NeverDrawn
+            | SpotKind::LackedEvent
+            | SpotKind::LackedFault
             | SpotKind::NeverLost
             | SpotKind::NeverFenced
             | SpotKind::LateEnd
@@ -230,7 +257,7 @@ impl Tested {
             // If no fault at all has hit, another warning says so.
             SpotKind::MissedHolder => spot.runs == self.runs && self.runs_with_hit > 0,
             SpotKind::NeverLost | SpotKind::NeverFenced => spot.runs == self.runs && self.runs_with_hit > 0,
-            SpotKind::NeverDrawn => false,
+            SpotKind::NeverDrawn | SpotKind::LackedEvent | SpotKind::LackedFault => false,
             SpotKind::LateEnd | SpotKind::Limited => true,
         }
     }
@@ -274,7 +301,9 @@ impl Tested {
             SpotKind::NeverRan => format!("in {share}, {of} never ran"),
             SpotKind::Unused => format!("in {share}, no host ever had {of}"),
             SpotKind::NeverLost => format!("in {share}, {of} was never down, so the limit on its return did not apply"),
-            SpotKind::NeverHappened | SpotKind::NeverDrawn => format!("in {share}, {of} never happened"),
+            SpotKind::NeverHappened | SpotKind::NeverDrawn | SpotKind::LackedEvent | SpotKind::LackedFault => {
+                format!("in {share}, {of} never happened")
+            }
             SpotKind::LateEvent => format!("in {share}, {of} was due only after the end (raise duration under [run])"),
             SpotKind::StillDown => {
                 format!("in {share}, {of} was still down at the end, within its limit (raise duration under [run])")
@@ -321,10 +350,36 @@ fn has_faults(scenario: &Scenario) -> bool {
     !scenario.script.is_empty() || has_random_faults(scenario)
 }
 
+fn event_name(event: &ScriptedEvent) -> String {
+    format!("{} (line {})", event.word, event.line)
+}
+
+/// Returns the faults of the scenario that a run did not have, each once. Leaves out those that good settings prevent:
+/// what followed from the outage of an incident, and the faults that need a crash or a kill.
+fn lacked_faults(scenario: &Scenario, report: &RunReport) -> Vec<(SpotKind, String)> {
+    let (outcome, mut lacked) = (&report.outcome, Vec::new());
+    for (event, _) in scenario.script.iter().zip(&outcome.happened).filter(|(_, has_happened)| !**has_happened) {
+        let counts =
+            moments::is_outage(scenario, event) || scenario.incident.is_none() && !moments::is_repair(&event.command);
+        let spot = (SpotKind::LackedEvent, event_name(event));
+        if counts && !lacked.contains(&spot) {
+            lacked.push(spot);
+        }
+    }
+    for (fault, wish) in scenario.faults.iter() {
+        let is_wished = wish.is_some_and(|wish| wish.only.is_none_or(|only| only == outcome.profile));
+        let follows_harm = fault.trigger() == Trigger::Ghost || fault == Fault::IgnoreTerm;
+        if is_wished && !follows_harm && outcome.fired.get(fault) <= report.scripted.get(fault) {
+            lacked.push((SpotKind::LackedFault, format!("[faults.{}]", fault.id())));
+        }
+    }
+    lacked
+}
+
 /// Returns the blind spots of one run, each once.
 #[warn(clippy::wildcard_enum_match_arm)]
 fn spots_of_run(scenario: &Scenario, report: &RunReport) -> Vec<(SpotKind, String)> {
-    let event = |index: usize| format!("{} (line {})", scenario.script[index].word, scenario.script[index].line);
+    let event = |index: usize| event_name(&scenario.script[index]);
     let mut blind_spots = Vec::new();
     for open in &report.on_its_way {
         blind_spots.push(match *open {

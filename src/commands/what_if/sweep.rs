@@ -1,7 +1,7 @@
 //! `what-if --sweep`: makes the runs of each value. They are those of `simulate --set`, so that one can be repeated.
 
 use super::values::Values;
-use super::{Arguments, Stop, Work, lacks_timeout, with_outage, words};
+use super::{Arguments, Stop, Work, lacks_timeout, present, with_outage, words};
 use crate::destination::{Content, Destination};
 use crate::interrupt;
 use crate::misuse::Misuse;
@@ -12,14 +12,12 @@ use lease_core::printable::quoted;
 use reports::account::{Harm, harm};
 use reports::what_if::sweep::{Point, Sweep};
 use reports::what_if::{Column, Estimate};
-use scenarios::{Case, Gaps, RunRequest, Scenario, Settings, moments, with_outage_delay};
+use scenarios::{Case, Scenario, Settings, moments, with_outage_delay};
 use std::ops::Range;
 use tune::scripted;
 
 /// A good value beside a bad one gets so many times the runs, because harm begins as a rare event.
 const AT_AN_EDGE: u64 = 5;
-/// A sweep of one of these settings is about a hazard itself, even if the file has it already.
-const CAUSES_OF_HAZARDS: [&str; 5] = ["io_timeout", "watchdog", "no_path_retry", "timeo", "retrans"];
 
 pub(super) fn run(
     arguments: &Arguments,
@@ -58,6 +56,7 @@ pub(super) fn run(
         Err((stop, index)) => return super::stopped(&stop, choices[index], screen),
     };
     sweep.points.iter_mut().zip(followers).for_each(|(point, wait)| point.wait = wait);
+    sweep.present = present::value(scenario, &values.key);
     words::print_sweep(&sweep, &work, &runs, screen)?;
     json.map_or(Ok(()), |json| json.write_text(&sweep.json()))?;
     csv.map_or(Ok(()), |csv| csv.write_text(&sweep.csv()))?;
@@ -96,7 +95,7 @@ fn add_fitting_wait(choice: &mut Settings, variant: &Scenario) -> Option<String>
 }
 
 /// The swept setting is the first of a choice, and can have any of the names of its key.
-fn is_swept(choice: &Settings, key: &str) -> bool {
+pub(super) fn is_swept(choice: &Settings, key: &str) -> bool {
     Settings(choice.0[..1].to_vec()).value(key).is_some()
 }
 
@@ -159,9 +158,7 @@ impl<'a> Runner<'a> {
             let variant = &work.variants[index];
             let moved = moves_faults(variant).then(|| moments::delayed(variant, moments::delay_of_seed(variant, seed)));
             let case = Case::new(moved.as_ref().unwrap_or(variant), work.profile, seed);
-            // Only the checks know the limits on time, and they end a run before its harm is measured.
-            let is_late = Gaps::of_unchecked_runs(variant).is_some() && !RunRequest::of(&case).verdict()?.holds();
-            harm(case, &interrupt::may_begin).map(|run| Harm { breaks_limits: run.breaks_limits || is_late, ..run })
+            harm(case, &interrupt::may_begin)
         });
         if interrupt::interrupted() {
             return Err(Stop::Interrupted);
@@ -176,22 +173,15 @@ impl<'a> Runner<'a> {
     fn result(&self) -> Sweep {
         let Work { choices, variants, scenario, .. } = self.work;
         let (mut comparison, mut points) = (self.work.empty_comparison(), Vec::new());
-        let hazards = variants.iter().map(|variant| scripted::hazard(variant, self.work.profile)).collect::<Vec<_>>();
-        // What the file has anyway, and no value changes, says nothing against one of them.
-        let common = scripted::hazard(scenario, self.work.profile).filter(|it| {
-            !CAUSES_OF_HAZARDS.iter().any(|key| is_swept(choices[0], key))
-                && hazards.iter().all(|other| *other == Some(it))
-        });
-        comparison.warnings.extend(common.map(|hazard| format!("Warning: with each of these values, {hazard}.")));
-        comparison.warnings.extend(reports::account::price_of_nfs_4(&variants[0]));
         for (index, value) in self.values.each().enumerate() {
             let (settings, variant, runs) = (choices[index], &variants[index], &self.runs[index]);
             let column = Column::new(settings.to_string(), runs, variant, scenario);
-            let column = self.work.with_timeouts(column, settings, variant);
-            let mut point = Point::new(value, &column, runs, variant, |place| self.command(index, place));
+            let column = self.work.with_timeouts(column, variant);
+            let mut point =
+                Point::new(value, &column, runs, variant, self.work.profile, |place| self.command(index, place));
             point.failover_seconds = (!lacks_timeout(variant)).then(|| failover(variant));
-            if let Some(hazard) = hazards[index].filter(|_| common.is_none()) {
-                point.distrust(hazard);
+            if let Some(hazard) = self.work.hazards_of(variant).first() {
+                point.distrust(hazard.words());
             }
             points.push(point);
             comparison.columns.push(column);

@@ -41,7 +41,8 @@ impl FromStr for Values {
             None => values.split(',').map(number).collect::<Result<Vec<_>, _>>()?,
             Some((first, rest)) => {
                 let (last, step) = rest.split_once(':').map_or((rest, None), |(last, step)| (last, Some(step)));
-                range(number(first)?, number(last.trim_start_matches('='))?, step.map(number).transpose()?)?
+                let unit = if are_durations { SECOND } else { 1 };
+                range(number(first)?, number(last.trim_start_matches('='))?, step.map(number).transpose()?, unit)?
             }
         };
         numbers.sort_unstable();
@@ -53,12 +54,17 @@ impl FromStr for Values {
     }
 }
 
-fn range(first: u64, last: u64, step: Option<u64>) -> Result<Vec<u64>, String> {
+/// Without a `step`, a range of several whole `unit`s gets no fractions of one.
+fn range(first: u64, last: u64, step: Option<u64>, unit: u64) -> Result<Vec<u64>, String> {
     if first > last || step == Some(0) {
         return Err("expected A..B with the lower value first, and a step above 0".to_owned());
     }
     let mut round = (0..19).flat_map(|power| [1, 2, 5].map(|digit| digit * 10_u64.pow(power)));
-    let step = step.or_else(|| round.find(|step| (last - first) / step <= USUAL_STEPS)).expect("the longest fits");
+    let is_whole = first.is_multiple_of(unit) && last.is_multiple_of(unit) && last - first >= 3 * unit;
+    let shortest = if is_whole { unit } else { 1 };
+    let step = step
+        .or_else(|| round.find(|step| *step >= shortest && (last - first) / step <= USUAL_STEPS))
+        .expect("the longest fits");
     let values = std::iter::successors(Some(first), |value| value.checked_add(step));
     Ok(values.take_while(|value| *value < last).take(COUNT_MAX as usize).chain([last]).collect())
 }
@@ -74,6 +80,7 @@ mod tests {
         assert_eq!(words("k=5..=12:5").unwrap(), ["5", "10", "12"]);
         assert_eq!(words("k=1min, 500ms,60s").unwrap(), ["0.5s", "60s"]);
         assert_eq!(words("outage=30..330").unwrap()[..2], ["30s", "40s"]);
+        assert_eq!(words("outage=60..63").unwrap(), ["60s", "61s", "62s", "63s"]);
         for bad in ["k", "k=", "k=7..5", "k=1..9:0", "k=0..200:1", "k=4,queue", "k=-1..3"] {
             assert!(words(bad).is_err(), "{bad}");
         }

@@ -13,6 +13,8 @@ use scenarios::Settings;
 use text::table::folded;
 use text::wrap::WIDTH;
 
+const ONLY_THIS: &str = "The runs cover only this scenario, and not your real hosts.";
+
 pub(super) fn print(
     comparison: &Comparison,
     work: &Work<'_>,
@@ -33,7 +35,7 @@ pub(super) fn print(
 
     let mut caption = if is_verbose { comparison.caption() } else { comparison.introduction() };
     if let Some(length) = length_of_outage(work) {
-        caption = format!("The simulated outage of the storage lasts {length}. {caption}");
+        caption = format!("The outage lasts {length}. {caption}");
     }
     screen.prose(&format!("\n{caption}\n\n{}", table(comparison, is_verbose).trim_start_matches('\n')))?;
     let remarks = comparison
@@ -54,9 +56,8 @@ pub(super) fn print(
     for caution in comparison.cautions().iter().chain(&comparison.kinds_of_lease) {
         screen.prose(&format!("\n{caution}"))?;
     }
-    let more = if is_verbose { "" } else { " --verbose shows how certain each figure is." };
     screen.say("\n")?;
-    screen.titled("Not tested", &format!("The runs cover only this scenario, and not your real hosts.{more}"))
+    screen.titled("Not tested", ONLY_THIS)
 }
 
 pub(super) fn print_sweep(
@@ -69,9 +70,14 @@ pub(super) fn print_sweep(
     screen.long_headline(crate::colour::severity_if(false, !sweep.has_good_value()), &[sweep.headline() + "."])?;
     let (titles, rows) = sweep.table(is_verbose);
     let table = folded(&columns(&titles.iter().map(String::as_str).collect::<Vec<_>>(), &rows), WIDTH);
-    let lead = sweep.lead().into_iter().map(|sentence| sentence + "\n").collect::<String>();
-    screen.prose(&format!("{lead}\n{}\n", table.trim_start_matches('\n')))?;
-    screen.prose(&[&[sweep.caption()][..], &faults(work, runs)].concat().join("\n"))?;
+    let lead = sweep.lead().join(" ");
+    if !lead.is_empty() {
+        screen.prose(&lead)?;
+    }
+    screen.prose(&format!("\n{}", table.trim_start_matches('\n')))?;
+    for sentence in faults(work, runs) {
+        screen.prose(&sentence)?;
+    }
     let commands = sweep.commands(is_verbose);
     if !commands.is_empty() {
         screen.say("\nTo see a bad run:\n")?;
@@ -81,7 +87,7 @@ pub(super) fn print_sweep(
         screen.prose(&format!("\n{warning}"))?;
     }
     screen.say("\n")?;
-    screen.titled("Not tested", "The runs cover only this scenario, and not your real hosts.")
+    screen.titled("Not tested", &format!("{ONLY_THIS} {}", sweep.caption()))
 }
 
 /// Returns the length of the scenario's outage, in words. `None`: it has not exactly one, or its end is unknown.
@@ -170,5 +176,8 @@ pub(super) fn faults(work: &Work<'_>, all_runs: &[Vec<Harm>]) -> Vec<String> {
         true => same[0].clone(),
         false => format!("With {} of the {} settings: {}", same.len(), work.variants.len(), same[0]),
     });
-    reports::faults::line(all.fired, all.seeds).into_iter().chain(reasons).collect()
+    // A fault that is missing gets a sentence of its own, and the count of a script's faults is no news.
+    let is_random = |variant: &scenarios::Scenario| variant.faults.iter().any(|(_, wish)| wish.is_some());
+    let wants_counts = work.arguments.verbose || work.arguments.sweep.is_none() && work.variants.iter().any(is_random);
+    reports::faults::line(all.fired, all.seeds).filter(|_| wants_counts).into_iter().chain(reasons).collect()
 }

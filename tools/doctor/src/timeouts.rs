@@ -42,15 +42,13 @@ fn check_watchdog(place: &str, watchdog: u64) -> Option<Finding> {
 /// Reports a daemon that may send SIGKILL only after the watchdog has reset the host. `grace` is the time from SIGTERM
 /// to SIGKILL, and `watchdog` the time from the last ping to the reset, both in seconds.
 fn check_grace(place: &str, grace: u64, watchdog: u64) -> Option<Finding> {
-    let timeout = u32::try_from(watchdog).unwrap_or(u32::MAX);
-    let (test_interval, default) = (u64::from(explain::test_interval(timeout)), explain::default_grace(timeout));
-    // The last ping may come one test before SIGTERM (docs/spec/daemon.md, section 5).
-    let reset = watchdog.saturating_sub(test_interval);
+    let setting = tune::formulas::Setting { io_timeout: tune::evidence::USUAL_IO_TIMEOUT, watchdog: watchdog as f64 };
+    let (reset, default) = (watchdog.saturating_sub(setting.test_interval() as u64), setting.kill_grace());
     let what = format!(
         "sanlock waits {grace} s before it kills a process that does not end, and the watchdog resets the host after \
          {reset} s"
     );
     let advice =
         format!("start sanlock with the option -g {default}, which is the default with a watchdog of {watchdog} s");
-    (grace > 0 && grace >= reset).then(|| Finding::wrong(GRACE_TOO_LONG, place, what).advise(advice))
+    setting.kills_late(grace).then(|| Finding::wrong(GRACE_TOO_LONG, place, what).advise(advice))
 }

@@ -47,6 +47,12 @@ impl Setting {
         explain::default_grace(self.watchdog as u32).into()
     }
 
+    /// Whether the watchdog can fire before SIGKILL follows SIGTERM after `grace` seconds. The last ping may come one
+    /// test before SIGTERM (docs/spec/daemon.md, section 5).
+    pub fn kills_late(&self, grace: u64) -> bool {
+        grace > 0 && grace as f64 >= self.watchdog - self.test_interval()
+    }
+
     /// Returns the time from one renewal to the next.
     pub fn period(&self) -> f64 {
         2.0 * self.io_timeout + 0.5

@@ -17,6 +17,7 @@ pub mod answer;
 pub mod edits;
 pub mod evidence;
 pub mod formulas;
+pub mod hazard;
 pub mod instructions;
 pub mod kinds;
 pub mod length;

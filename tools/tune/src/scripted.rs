@@ -5,12 +5,10 @@
 
 use crate::evidence::Outage;
 use crate::formulas::Setting;
-use crate::wait::{Knob, Wait, fitting_mount, longest};
+use crate::wait::{Knob, Wait, fitting_mount};
 use model::lvm::LvmVerb;
-use scenarios::moments::{self, is_outage, time_to_repair};
-use scenarios::{
-    Command, LvmOrder, ProfileName, RandomStream, Range, Scenario, ScriptedEvent, StorageKind, StoragePlan,
-};
+use scenarios::moments::{self, is_outage, length_of_cut};
+use scenarios::{Command, LvmOrder, RandomStream, Range, Scenario, ScriptedEvent, StorageKind};
 
 /// One second, in the microseconds of a scenario.
 const SECOND: u64 = 1_000_000;
@@ -50,28 +48,6 @@ pub fn fitting_waits(scenario: &Scenario) -> Vec<String> {
     choices.filter(|(knob, _)| *knob != Knob::Soft).map(|(_, text)| text).collect()
 }
 
-/// Says what the timeouts of a scenario can do in another failure than its own, as a clause. `None`: nothing known.
-pub fn hazard(scenario: &Scenario, profile: ProfileName) -> Option<&'static str> {
-    let setting = setting(scenario);
-    let has_waiting_clients = scenario.lockspaces.len() > scenario.lvm.groups.len();
-    if profile == ProfileName::Sanlock51 && has_waiting_clients && setting.io_timeout > setting.longest_for_newcomers()
-    {
-        return Some("a host that joins can take the lease of a healthy host");
-    }
-    if crate::advice::watchdog_warning(setting.watchdog).is_some() {
-        return Some("the watchdog can reset a healthy host");
-    }
-    // Without a kill command, or without a watchdog, the wait does not decide about the reset of a host with volumes.
-    let must_end_in_time = !scenario.vms.is_empty()
-        || scenario.lvm.groups.iter().any(|group| group.kill_command.is_some() && group.has_watchdog);
-    let is_long = |it: &StoragePlan| it.kind == StorageKind::Hard || longest(it.gives_up) > setting.longest_queue();
-    // The further storages of an incident without LVM only end its VMs at their logged times.
-    let has_stand_ins = scenario.incident.is_some() && scenario.lvm.groups.is_empty();
-    let mut real = scenario.storages.iter().take(if has_stand_ins { 1 } else { usize::MAX });
-    (must_end_in_time && real.any(is_long))
-        .then_some("I/O waits so long that a long outage can reset hosts, or leave a late write")
-}
-
 /// Returns the outages for which an io_timeout is recommended: those that `[incident]` has from the logs, and those of
 /// the script that are longer than all of these.
 pub fn outages(scenario: &Scenario) -> Vec<Outage> {
@@ -79,7 +55,7 @@ pub fn outages(scenario: &Scenario) -> Vec<Outage> {
     let outage = |lasts: Range, ended: bool| Outage::lasting(seconds(lasts.low), ended.then(|| seconds(lasts.high)));
     let logged = &scenario.logged_outages;
     let scripted = cuts(scenario).map(|cut| {
-        let lasts = cut.lasts.or_else(|| time_to_repair(scenario, cut));
+        let lasts = length_of_cut(scenario, cut);
         // Without an end, it lasts at least for the rest of the run.
         let rest = Range::exactly(scenario.run.duration.low.saturating_sub(cut.at.high));
         (lasts.unwrap_or(rest), lasts.is_some())
@@ -128,7 +104,7 @@ fn end_as_logged(scenario: &mut Scenario) {
     let Some(longest) = longest.filter(|_| logged.iter().all(|outage| outage.ended)) else { return };
     for index in 0..scenario.script.len() {
         let event = &scenario.script[index];
-        if is_outage(scenario, event) && event.lasts.is_none() && time_to_repair(scenario, event).is_none() {
+        if is_outage(scenario, event) && length_of_cut(scenario, event).is_none() {
             scenario.script[index].lasts = Some(longest);
         }
     }

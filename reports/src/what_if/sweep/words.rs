@@ -50,7 +50,15 @@ impl Point {
 impl Sweep {
     /// Says what a good value does, as in "meets the limits of the file".
     pub fn goal(&self) -> &'static str {
-        if self.has_limits { "meets the limits of the file" } else { "avoids split brains, kills and resets" }
+        let breaks_rules = self.points.iter().any(|point| point.lesser_rule.is_some());
+        match (self.has_limits, breaks_rules) {
+            (true, false) if self.points.iter().all(|point| point.split_brains.value == 0.0) => {
+                "meets the limits of the file"
+            }
+            (true, _) => "meets the limits of the file and breaks no rule",
+            (false, false) => "avoids split brains, kills and resets",
+            (false, true) => "avoids split brains, kills, resets and broken rules",
+        }
     }
 
     /// Has no full stop.
@@ -67,10 +75,12 @@ impl Sweep {
 
     /// Returns the sentences below the headline: what happens beside the good values, and what these cost.
     pub fn lead(&self) -> Vec<String> {
-        let mut sentences = Vec::new();
+        let mut sentences = Vec::from_iter(self.present_value().map(|value| format!("The file has {value}.")));
         let mut beside =
             self.beside(Standing::Bad, Standing::Good).map(|index| &self.points[index]).collect::<Vec<_>>();
-        if beside.is_empty() {
+        if self.points.iter().all(|point| point.split_brains.value > 0.0) {
+            sentences.push("Each value has split brains. The run below shows one.".to_owned());
+        } else if beside.is_empty() {
             let bad = self.points.iter().filter(|point| point.bad_runs > 0);
             beside.extend(bad.min_by_key(|point| 1_000_000 * point.bad_runs / point.runs));
         }
@@ -82,11 +92,20 @@ impl Sweep {
             }
             sentences.push(text + ".");
         }
+        let lesser = self.points.iter().filter_map(|point| Some((point, point.lesser_rule?)));
+        if let Some((point, rule)) =
+            lesser.min_by_key(|(point, rule)| (point.split_brains.value > 0.0, rule.rule().rank))
+        {
+            sentences.push(format!(
+                "With {}, a run broke the rule {rule} ({}); `leaselab expect` can accept that.",
+                point.value,
+                rule.rule().short
+            ));
+        }
         let good = self.points.iter().find(|point| point.standing == Standing::Good);
         if let Some(Point { value, failover_seconds: Some(wait), .. }) = good.filter(|_| self.changes_failover()) {
             sentences.push(format!(
-                "A higher value makes each failover slower: with {value}, the leases of a dead host are free after \
-                 about {:.0} s.",
+                "The price of {value} is a failover of about {:.0} s after the death of a host.",
                 wait.value
             ));
         }
@@ -103,32 +122,30 @@ impl Sweep {
         sentences
     }
 
+    /// Returns the value of the file, written as those of the points.
+    pub fn present_value(&self) -> Option<String> {
+        let unit = self.points[0].value.trim_start_matches(|it: char| !it.is_alphabetic());
+        self.present.map(|number| format!("{number}{unit}"))
+    }
+
     /// Says which settings have followed the values. `None`: none has.
     pub fn followers(&self) -> Option<String> {
         let Point { value, wait, .. } =
             self.points.iter().find(|it| it.standing == Standing::Good).unwrap_or(&self.points[0]);
-        Some(format!(
-            "The settings of the storage must follow, and did so in these runs: {value} needs {}.",
-            wait.as_ref()?
-        ))
+        Some(format!("The storage's wait has followed each value: {value} needs {}.", wait.as_ref()?))
     }
 
     /// Says what was run, and how much a good value proves.
     pub fn caption(&self) -> String {
         let counts = || self.points.iter().map(|point| point.runs as u64);
         let (fewest, most) = (counts().min().unwrap_or(0), counts().max().unwrap_or(0));
-        let more = if most > fewest {
-            format!(", and {} for a good one beside a bad one", grouped(most))
-        } else {
-            String::new()
-        };
+        let more =
+            if most > fewest { format!(", and a good one beside a bad one {}", grouped(most)) } else { String::new() };
         let (_, rate) = crate::confidence::clopper_pearson(0, fewest, 0.95);
         format!(
-            "These are {} runs of {}: {} for each value{more}. Percentages are shares of the runs. Harm in less than \
-             {:.1} % of them can go unseen (95 % confidence).",
-            grouped(counts().sum()),
-            self.profile,
+            "Each value got {} runs of {}{more}. Harm in less than {:.1} % of the runs can go unseen (95 % confidence).",
             grouped(fewest),
+            self.profile,
             100.0 * rate
         )
     }
@@ -138,7 +155,8 @@ impl Sweep {
         let curves = self.curves().iter().filter(|curve| !curve.is_zero(&self.points)).collect::<Vec<_>>();
         let kind = |point: &Point| {
             let kinds = [point.split_brains, point.kills, point.resets].map(|it| it.value > 0.0);
-            (point.standing, point.bad_runs == point.runs, kinds)
+            let has_allowed_errors = point.bad_runs == 0 && point.io_errors.value > 0.0;
+            (point.standing, point.bad_runs == point.runs, kinds, has_allowed_errors)
         };
         let wait_of = |point: &Point| point.wait.clone().filter(|_| wants_all);
         let rows = self.points.chunk_by(|one, other| !wants_all && kind(one) == kind(other)).map(|points| {
