@@ -21,6 +21,8 @@ pub struct CampaignFacts<'a> {
     pub sanlock: Option<String>,
     /// The violations that later searches have found. They are no part of the counts.
     pub further: Vec<ViolatedProperty>,
+    /// Whether the budget was spent before any of the seeds that were to follow the witnesses.
+    pub has_only_witnesses: bool,
     pub(crate) gaps: Gaps,
     /// Whether the file names its profile.
     pub(crate) names_profile: bool,
@@ -39,7 +41,16 @@ impl<'a> CampaignFacts<'a> {
 
     pub fn without_file(campaign: CampaignEvidence<'a>) -> CampaignFacts<'a> {
         let (policy, gaps) = (Policy::AsWritten, Gaps::default());
-        CampaignFacts { campaign, policy, guided: None, sanlock: None, further: Vec::new(), gaps, names_profile: false }
+        CampaignFacts {
+            campaign,
+            policy,
+            guided: None,
+            sanlock: None,
+            further: Vec::new(),
+            has_only_witnesses: false,
+            gaps,
+            names_profile: false,
+        }
     }
 }
 
@@ -60,7 +71,7 @@ pub fn interrupted(name: &str, profile: ProfileName, expected: &Expected) -> Che
         seconds: 0.0,
         counts: Counts::default(),
     };
-    CheckResult { why: "interrupted before this test was finished".to_owned(), ..campaign.judge() }
+    CheckResult { why: "the gate ended before this test was finished".to_owned(), ..campaign.judge() }
 }
 
 /// Returns the two fields in which results publish the ruling on this evidence.

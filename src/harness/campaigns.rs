@@ -582,6 +582,7 @@ impl<'a> Series<'a> {
     fn judge(self, options: &CampaignOptions, supervisor: &dyn Supervisor) -> Judged<'a> {
         let (extent, first_seed) = (self.extent(options, !supervisor.may_begin()), options.seeds.range().start);
         let Subject { scenario, profile } = self.subject;
+        let lacks_other_seeds = self.next == first_seed && !self.is_over(&options.seeds.range());
         // A single seed reports the digest of its run, as its trace does. Several report the sum over all.
         let digest = if self.counts.seeds == 1 { self.last_digest } else { self.digest };
         let breach = |(outcome, seeds): (Outcome, u64)| violated_property(&outcome, seeds.max(1));
@@ -605,6 +606,7 @@ impl<'a> Series<'a> {
         let judges_harm = !options.blind && options.property.is_none_or(|property| property == Property::Up);
         let mut facts = CampaignFacts::new(evidence, scenario, judges_harm.then_some(&self.tested));
         (facts.guided, facts.policy) = (guided, options.policy);
+        facts.has_only_witnesses = extent == Extent::Witnesses && options.budget.is_some() && lacks_other_seeds;
         let result = facts.judge();
         Judged { harm: self.harm.of(&result), result, facts: Some(facts), excused: self.excused, tested: self.tested }
     }

@@ -67,7 +67,9 @@ fn page_of(run: &Trace) -> (Option<Culprit>, String) {
     let remedies = &Remedies::of_few_runs(run, account, &|| true);
     let explorer = Explorer { recordings: &[], divergence: None, engine: None };
     let page = RunPage { head: run, account, remedies, evidence: &[], again: "", explorer }.text();
-    let admits_no_cause = page.contains("could not trace this") || page.contains("The software is at fault");
+    let admits_no_cause = ["could not trace this", "The software is at fault", "went down with the lease"]
+        .iter()
+        .any(|words| page.contains(words));
     assert_eq!(admits_no_cause, remedies.cause.is_none());
     (remedies.cause.as_ref().map(|cause| cause.culprit), page)
 }

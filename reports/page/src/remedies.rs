@@ -17,7 +17,7 @@ pub use words::{NOT_TESTED, WHAT_TO_DO, WHY};
 use explain::procedures::Instructions;
 use explain::weak_points::WeakPoint;
 use measures::Measure;
-use reports::account::{Account, Advice, advice, advice_for_lvm, rule};
+use reports::account::{Account, Advice, LeaseWait, advice, advice_for_lvm, rule};
 use scenarios::cause::{Effort, FlawSearch, RUNS, Series, is_about_availability};
 use scenarios::{Case, ProfileName, Run, Scenario, Trace, Verdict};
 
@@ -73,6 +73,7 @@ pub struct Remedies {
     /// Whether a cause was looked for.
     is_searched: bool,
     broken_assumption: Option<reports::account::BrokenAssumption>,
+    lease_wait: Option<LeaseWait>,
     /// The one of `helpful` that changes a program.
     fix: Option<Remedy>,
     /// Those that `cause` blames, or else those that each cause the violation alone.
@@ -126,7 +127,12 @@ impl Remedies {
                 unproved => of_setting(&mut search).or(unproved),
             }
         };
-        Remedies { is_searched: true, broken_assumption: account.broken_assumption, ..found.unwrap_or_default() }
+        Remedies {
+            is_searched: true,
+            broken_assumption: account.broken_assumption,
+            lease_wait: account.lease_wait.clone(),
+            ..found.unwrap_or_default()
+        }
     }
 
     /// Whether only the developers of a program can carry a remedy out, and no operator.

@@ -3,7 +3,7 @@
 use super::facts::Kind;
 use super::{Account, Advice, Names, SECOND, State, lvm};
 use model::history::Property;
-use scenarios::{Case, Command, Scenario, StorageKind, Verdict};
+use scenarios::{Case, Command, ProfileName, Scenario, StorageKind, Verdict};
 
 /// An outage this long is no failover of a storage, and nothing for which one would choose timeouts.
 const OUTAGE_MAX: u64 = 300 * SECOND;
@@ -105,7 +105,7 @@ pub fn longest_reconnect(scenario: &Scenario) -> u64 {
 pub fn tune_command(scenario: &Scenario, seen: u64) -> String {
     let Some(site) = scenario.site() else {
         let lvm = if scenario.lvm.is_empty() { "" } else { " --lvm" };
-        return format!("leaselab tune{lvm} --length {seen}s");
+        return format!("leaselab tune{lvm} --length {seen}s{}", short_watchdog_option(scenario));
     };
     // For a stated cluster, `tune` adds the time to reconnect itself.
     let reconnect = longest_reconnect(scenario).div_ceil(SECOND);
@@ -116,5 +116,15 @@ pub fn tune_command(scenario: &Scenario, seen: u64) -> String {
     let usual = site.storage.usual_reconnect_seconds().map(u64::from).or(of_mount);
     let is_stated = usual.is_some_and(|usual| usual != reconnect) && scenario.reconnect(0).is_some();
     let reconnect = if is_stated { format!(" --reconnect {reconnect}s") } else { String::new() };
-    format!("leaselab tune --length {length}s {}{reconnect}", site.options())
+    let watchdog = if site.profile == ProfileName::Sanlock51 { short_watchdog_option(scenario) } else { String::new() };
+    format!("leaselab tune --length {length}s {}{reconnect}{watchdog}", site.options())
+}
+
+/// Returns the option for a watchdog timeout below the default, which limits the safe io_timeout. Empty if the scenario
+/// has none that `tune` accepts.
+fn short_watchdog_option(scenario: &Scenario) -> String {
+    match scenario.hosts.iter().filter_map(|host| Some(host.watchdog?.low)).min() {
+        Some(seconds @ 10..60) => format!(" --watchdog {seconds}"),
+        _ => String::new(),
+    }
 }

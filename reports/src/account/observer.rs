@@ -3,6 +3,7 @@
 use super::assumptions::Assumptions;
 use super::ballots::{BallotLog, Moment};
 use super::facts::{Fact, Kind};
+use super::lease_wait::Renewals;
 use super::narrator::Narrator;
 use super::odd_ios::{OddIo, OddIos};
 use super::requests::{HandledRequest, Requests};
@@ -35,6 +36,7 @@ pub struct Observer<'a> {
     odd_ios: OddIos,
     requests: Requests,
     pub(super) assumptions: Assumptions,
+    pub(super) renewals: Renewals,
     meter: HarmMeter,
     /// In the replay of an incident: the renewal whose time of day the logs state. Its `nth` counts down to that
     /// renewal.
@@ -83,6 +85,7 @@ impl<'a> Observer<'a> {
             odd_ios: OddIos::default(),
             requests: Requests::default(),
             assumptions: Assumptions::default(),
+            renewals: Renewals::default(),
             meter: case.harm_meter(),
             incident: case.scenario.incident.clone(),
             clock: Clock::Run,
@@ -201,6 +204,7 @@ impl Sink for Observer<'_> {
         }
         self.odd_ios.follow(self.names.0, Moment { at, place: self.narrator.place }, event);
         self.assumptions.follow(self.names.0, at, event);
+        self.renewals.follow(self.names.0, at, event);
         self.requests.follow(self.names.0, at, event);
         if at < self.keeps_all_from {
             drop_oldest(&mut self.requests.handled, KEPT);

@@ -103,6 +103,7 @@ impl CampaignFacts<'_> {
             reach: match campaign.extent {
                 Extent::Cut(_) => Reach::Cut,
                 Extent::OneSeed => Reach::OneSeed,
+                Extent::Witnesses if self.has_only_witnesses => Reach::OnlyWitnesses,
                 Extent::Witnesses | Extent::Complete | Extent::Part => Reach::AllSeeds,
             },
             gaps: &gaps,
@@ -174,6 +175,9 @@ impl CampaignFacts<'_> {
             true => campaign.reason_without_violation(share, self.guided.as_ref(), &gaps.never_happened),
             false => campaign.reason_with_violations(share),
         };
+        if ruling == Ruling::Unfinished && self.has_only_witnesses {
+            why.insert_str(0, "not decided: the budget was spent on the seeds under [expect], and no other has run; ");
+        }
         for found in &self.further {
             why += &format!("; a further search found with seed {}: {}", found.seed, found.what);
         }

@@ -63,6 +63,8 @@ pub enum Reach {
         /// Whether the file states another number of them.
         has_stale_count: bool,
     },
+    /// Other seeds were to follow the witnesses of the expected violations, but none has run.
+    OnlyWitnesses,
 }
 
 /// What a file says, and the work has not tested.
@@ -153,6 +155,7 @@ pub fn judge(evidence: &Evidence<'_>) -> Ruling {
         // No further work would test these, so they count before its extent.
         _ if !gaps.ignored.is_empty() => Ruling::NotExercised,
         (Violations::PartOfExpected, _) => Ruling::ExpectationOpen,
+        (_, Reach::OnlyWitnesses) => Ruling::Unfinished,
         (Violations::Expected | Violations::Unexpected, _) => Ruling::ViolatedAsExpected,
         (Violations::None, Reach::Cut) => Ruling::Unfinished,
         (Violations::None, _) if is_self_test => Ruling::SelfTestFailed,

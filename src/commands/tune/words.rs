@@ -62,7 +62,7 @@ pub(super) fn answer(study: &Study<'_>) -> String {
     if study.has_only_other_causes {
         return basis(study);
     }
-    let mut reason = paragraph(&format!("{}. {}", answer.why, words::IO_TIMEOUT_MEANS), "", "");
+    let mut reason = paragraph(&format!("{}.", answer.why), "", "");
     if let Some(warning) = words::product_warning(answer) {
         reason += &paragraph(&warning, "", "");
     }
@@ -96,9 +96,9 @@ pub(super) fn basis(study: &Study<'_>) -> String {
     text
 }
 
-/// Returns the shortest and the longest watchdog timeout in the logs. `None`: they state none, or the user has.
+/// Returns the shortest and the longest watchdog timeout in the logs. `None`: they state none.
 fn logged_watchdogs(study: &Study<'_>) -> Option<(u32, u32)> {
-    watchdogs(&study.measurements.evidence).filter(|_| study.arguments.watchdog.is_none())
+    watchdogs(&study.measurements.evidence)
 }
 
 /// Whether the user or a log has stated the watchdog timeout. A log that is silent about it stands for the default, so
@@ -123,7 +123,7 @@ fn todays_timeouts(study: &Study<'_>) -> Vec<String> {
     match logged_watchdogs(study) {
         Some((shortest, longest)) if shortest != longest => notes.push(format!(
             "Hosts have different watchdog timeouts, from {shortest} to {longest} s: while they do, two hosts can own \
-             one lease. The figures are for {shortest} s."
+             one lease. The figures are for {advised} s."
         )),
         _ if today != advised => {
             notes.push(format!(
@@ -145,7 +145,7 @@ fn uncounted_outages(study: &Study<'_>) -> Vec<String> {
     let (title, reason) = (advice.title(), advice.reason());
     let mut notes = vec![format!("The outages in the files were not counted. For them: {title}. {reason}")];
     if !study.answer.is_for_lvm
-        && let Some(warning) = tune::advice::warning(advice.longest_suggested())
+        && let Some(warning) = study.answer.warning_for(advice.longest_suggested())
     {
         notes.push(warning);
     }

@@ -8,19 +8,26 @@ use crate::answer::{IO_TIMEOUTS, Settings};
 use crate::evidence::{Kind, Outage};
 use crate::formulas::Setting;
 use crate::words::{length, longest_known_length};
+use explain::weak_points::newcomer_needs_no_fault;
+use inputs::boot::USUAL_WATCHDOG;
 
 /// The longest io_timeout that is recommended, in seconds. With it, a takeover already needs nine minutes.
 pub const IO_TIMEOUT_MAX: u32 = 60;
 
-/// The longest io_timeout that is safe with sanlock 5.1.1, in seconds. That release waits only 60 s for an owner that
-/// it has not scanned yet, and an owner renews a moment after two io_timeouts.
-const SAFE_IO_TIMEOUT_MAX: u32 = 29;
-
-/// Returns the warning that must accompany an io_timeout, unless lvmlockd is the only client. `None`: it needs none.
+/// Returns [`warning_with`] for the default watchdog timeout.
 pub fn warning(io_timeout: u32) -> Option<String> {
-    (io_timeout > SAFE_IO_TIMEOUT_MAX).then(|| {
+    warning_with(io_timeout, USUAL_WATCHDOG.into())
+}
+
+/// Returns the warning that must accompany an io_timeout with this watchdog timeout, unless lvmlockd is the only
+/// client. Both are in seconds. `None`: it needs none.
+pub fn warning_with(io_timeout: u32, watchdog: f64) -> Option<String> {
+    newcomer_needs_no_fault(io_timeout.into(), watchdog as u64).then(|| {
+        let longest = Setting { io_timeout: io_timeout.into(), watchdog }.longest_for_newcomers();
+        let is_usual = watchdog == f64::from(USUAL_WATCHDOG);
+        let condition = if is_usual { String::new() } else { format!(" and a watchdog timeout of {watchdog} s") };
         format!(
-            "Warning: with sanlock 5.1.1, do not use an io_timeout above {SAFE_IO_TIMEOUT_MAX}. That release has a \
+            "Warning: with sanlock 5.1.1{condition}, do not use an io_timeout above {longest}. That release has a \
              bug: a host that has just joined the cluster can then take the lease of a healthy host although nothing \
              has failed, and both keep it. This can happen with oVirt and libvirt, and with LVM only on very slow \
              storage. sanlock 3.8.5 does not have this bug."

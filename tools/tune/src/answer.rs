@@ -388,6 +388,11 @@ impl Answer {
         self.recommended.is_some() && self.chosen_row().kills.is_some_and(|kills| kills.high <= self.accepted)
     }
 
+    /// Returns the warning that an io_timeout needs with the watchdog timeout of this answer.
+    pub fn warning_for(&self, io_timeout: u32) -> Option<String> {
+        crate::advice::warning_with(io_timeout, self.current_row().setting.watchdog)
+    }
+
     /// States the watchdog timeout before the change, in seconds, and rewords the reason for it.
     pub fn set_watchdog_today(&mut self, seconds: u32, outages: &Outages) {
         self.watchdog_today = seconds.into();

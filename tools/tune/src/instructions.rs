@@ -92,8 +92,8 @@ fn for_all_products(answer: &Answer, detail: Detail) -> String {
     if detail == Detail::Brief {
         let mut text =
             "What to do. Test the advice as shown below. Without --scenario, tune lists all values to set.".to_owned();
-        if answer.changes_io_timeout() {
-            text += &format!(" {STOP_FIRST}");
+        if let Some(stop_first) = stop_first(answer) {
+            text += &format!(" {stop_first}");
         }
         return paragraph(&text, "", "");
     }
@@ -101,21 +101,32 @@ fn for_all_products(answer: &Answer, detail: Detail) -> String {
     format!("{introduction}{}{BEFORE_STORAGE}\n{}", bullets(&of_sanlock(answer, detail)), bullets(&of_storage(answer)))
 }
 
-const STOP_FIRST: &str = "While hosts have different io_timeouts, two can own one lease. So first shut down the VMs \
-    and all else that uses the leases, and stop the lockspace (the shared area of leases) on all hosts.";
+/// Says that all hosts must leave before a timeout changes. `None`: no timeout changes.
+fn stop_first(answer: &Answer) -> Option<String> {
+    let timeouts = match (answer.changes_io_timeout(), answer.watchdog_to_set.is_some()) {
+        (true, true) => "io_timeouts or watchdog timeouts",
+        (true, false) => "io_timeouts",
+        (false, true) => "watchdog timeouts",
+        (false, false) => return None,
+    };
+    Some(format!(
+        "While hosts have different {timeouts}, two can own one lease. So first shut down the VMs and all else that \
+         uses the leases, and stop the lockspace (the shared area of leases) on all hosts."
+    ))
+}
 
 /// Leads to the list of [`of_storage`].
 const BEFORE_STORAGE: &str = "How long I/O waits for the storage must fit the io_timeout:";
 
 /// Returns the sentences that lead to the list of [`of_sanlock`].
 fn introduction(answer: &Answer) -> String {
-    if !answer.changes_io_timeout() {
+    let Some(stop_first) = stop_first(answer) else {
         return "The io_timeout can stay. Check that each host has the settings that go with it:".to_owned();
-    }
+    };
     if answer.is_for_lvm {
-        return format!("{STOP_FIRST} `leaselab explain {}` has the steps. On each host:", NEW_TIMEOUT.name);
+        return format!("{stop_first} `leaselab explain {}` has the steps. On each host:", NEW_TIMEOUT.name);
     }
-    format!("{STOP_FIRST} Then follow the line for your product on each host:")
+    format!("{stop_first} Then, on each host:")
 }
 
 /// Says where to set sanlock's timeouts.

@@ -4,7 +4,7 @@
 //! virtual machines are *killed* if their host loses its lease, and *paused* if only their I/O fails. `no_path_retry`
 //! sets how long multipath queues I/O before it fails.
 
-use crate::advice::{limit, warning};
+use crate::advice::limit;
 use crate::answer::{self, Answer, Outages, Row};
 use crate::formulas::queue;
 use crate::length::Length;
@@ -293,7 +293,7 @@ impl Page<'_> {
             current.floor(),
             words::how_often(accepted),
             table,
-            warning(longest).filter(|_| !self.answer.is_for_lvm).map(caution).unwrap_or_default()
+            self.answer.warning_for(longest).filter(|_| !self.answer.is_for_lvm).map(caution).unwrap_or_default()
         )
     }
 }

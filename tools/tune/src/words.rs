@@ -2,7 +2,7 @@
 //!
 //! The length of an outage is known only as a range.
 
-use crate::advice::{Advice, limit, survives, warning};
+use crate::advice::{Advice, limit, survives, warning_with};
 use crate::answer::{Answer, IO_TIMEOUTS, LATENCY_MARGIN, Outages, YEAR, poisson};
 use crate::evidence::{Clock, Outage};
 use crate::formulas::Setting;
@@ -157,8 +157,11 @@ pub(crate) fn reason(answer: &Answer, outages: &Outages, everything: &str) -> St
     let finding = match outages {
         Outages::ToSurvive { .. } => {
             // A warning stands between the headline and this sentence.
-            let subject =
-                if warning(io_timeout).is_some() { format!("io_timeout {io_timeout}") } else { "It".to_owned() };
+            let subject = if answer.warning_for(io_timeout).is_some() {
+                format!("io_timeout {io_timeout}")
+            } else {
+                "It".to_owned()
+            };
             advice.as_ref().map(|advice| advice.reason_about(&subject)).unwrap_or_default()
         }
         Outages::Assumed { .. } => {
@@ -313,7 +316,8 @@ pub fn timeout_warning(answer: &Answer, outages: &Outages) -> Option<String> {
     let suggested = outages.advice(answer.current.seconds).map(|advice| advice.longest_suggested());
     let all = shown.chain(suggested).chain(answer.recommended).chain([answer.current.seconds]);
     let knows_release = answer.plan.is_some() && answer.statement.is_some_and(|stated| !stated.is_release_assumed);
-    all.max().filter(|_| !answer.is_for_lvm && !knows_release).and_then(warning)
+    let longest = all.max().filter(|_| !answer.is_for_lvm && !knows_release)?;
+    answer.warning_for(longest).or_else(|| warning_with(answer.current.seconds, answer.watchdog_today))
 }
 
 /// Warns that sanlock 3.8.5 cannot have the watchdog timeout of the advice. `None`: it can, or the hosts are known to

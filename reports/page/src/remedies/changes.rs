@@ -5,17 +5,18 @@ use crate::cause::{Cause, Culprit, Key};
 use crate::settings::Setting;
 use lease_core::printable::shown;
 use model::Instant;
-use model::history::Property;
+use model::history::{Property, Symptom};
 use model::setup::Device;
 use reports::account::{Account, Oddity, SECOND, State, longest_reconnect, surviving_io_timeout, tune_command};
+use reports::tested::unsafe_settings;
 use scenarios::cause::{Changed, is_about_availability};
-use scenarios::{Command, HostPlan, Mount, ProfileName, Range, ResourcePlan, Scenario, StorageKind, Trace};
+use scenarios::{Command, HostPlan, Mount, ProfileName, Range, ResourcePlan, Scenario, StorageKind, Trace, Verdict};
 
 /// sanlock's defaults, in seconds.
 const IO_TIMEOUT: u64 = 10;
 const WATCHDOG: u64 = 60;
 const KILL_GRACE: u64 = 40;
-/// No longer io_timeout is proposed, because sanlock 5.1.1 is not safe with it.
+/// No longer io_timeout is proposed, because sanlock 5.1.1 is not safe with it and the default watchdog.
 const IO_TIMEOUT_MAX: u64 = 29;
 /// Nobody chooses timeouts for a longer outage, in seconds.
 const OUTAGE_MAX: u64 = 300;
@@ -26,6 +27,8 @@ const NOTICED: u64 = 10;
 const QUEUE_BEYOND_SURVIVAL: u64 = 38;
 /// With a wait of at least so many seconds, NFS 4.2 behaves as NFS 3.
 const VERSION_4_WAIT: u64 = 90;
+
+const NEW_IO_TIMEOUT: &str = "`leaselab tune` says how to change the io_timeout safely.";
 
 /// A run's scenario with another setting.
 pub(super) struct Change {
@@ -52,7 +55,16 @@ pub(super) fn of_settings(head: &Trace, account: &Account, property: Property) -
         list.add_leases(property);
         list.add_watchdog();
     }
+    list.changes.retain(|change| !is_unsafe(change, head));
     list.changes
+}
+
+/// Whether a change leads to timeouts that can give two owners without a fault. If the run has such timeouts already,
+/// a change that leaves them alone is not to blame.
+fn is_unsafe(Change { changed, cause, .. }: &Change, head: &Trace) -> bool {
+    let sets_timeout = matches!(cause.culprit, Culprit::Setting(Key::IoTimeout | Key::Watchdog));
+    unsafe_settings(&changed.scenario, changed.profile).is_some()
+        && (sets_timeout || unsafe_settings(&head.scenario, head.profile).is_none())
 }
 
 /// Collects changes of settings.
@@ -152,7 +164,13 @@ impl Settings<'_> {
         ] {
             if is_changed && let Some(scenario) = self.set(name, default) {
                 let cause = format!("{} differs from its default: {}.", meaning(key), self.values(setting));
-                self.add(key, scenario, cause, format!("Go back to the default, `{name} = {default}`."));
+                let mut remedy = format!("Go back to the default, `{name} = {default}`.");
+                match key {
+                    Key::IoTimeout => remedy += &format!(" {NEW_IO_TIMEOUT}"),
+                    Key::Watchdog => remedy += " First stop the lockspace everywhere, or two hosts can own one lease.",
+                    _ => {}
+                }
+                self.add(key, scenario, cause, remedy);
             }
         }
     }
@@ -180,8 +198,16 @@ impl Settings<'_> {
             if let Some(changed) =
                 self.set("io_timeout", longest).filter(|_| (io_timeout + 1..=IO_TIMEOUT_MAX).contains(&longest))
             {
-                let cause = format!("{cause} {}.", self.values(Setting::IoTimeout));
-                self.add(Key::FailsAfter, changed, cause, format!("Give all hosts `io_timeout = {longest}`."));
+                // Waiting I/O explains a reset, but no kill.
+                let values = self.values(Setting::IoTimeout);
+                let cause = match &self.account.verdict {
+                    Verdict::Violated(violation) if violation.symptom == Symptom::ForbiddenReset => {
+                        format!("{cause} {values}.")
+                    }
+                    _ => format!("{values}. With the shortest, leases are lost after {} s.", 8 * io_timeout),
+                };
+                let remedy = format!("Give all hosts `io_timeout = {longest}`. {NEW_IO_TIMEOUT}");
+                self.add(Key::IoTimeout, changed, cause, remedy);
             }
         }
         let Some(outage) = outage else { return };
@@ -222,7 +248,7 @@ impl Settings<'_> {
             );
             let remedy = format!(
                 "Make the storage faster, or set `io_timeout = {}`. Taking over from a dead host then takes longer. \
-                 `leaselab tune` says how to change the io_timeout safely.",
+                 {NEW_IO_TIMEOUT}",
                 slowest + 1
             );
             self.add(Key::IoTimeout, changed, cause, remedy);

@@ -1,0 +1,127 @@
+//! Tests that an answer blames only what has acted in its run, and that its remedy does no harm.
+
+use crate::support::{assert_has, folder, read, root, run, unwrapped};
+
+const VM: &str = "resource = [{ name = 'db' }]\nvm = [{ name = 'db', on = 'A', lease = 'db' }]\n\
+                  run = { duration = '500s', heal = false }\n";
+const OLD: &str = "--profile sanlock_3_8_5";
+const SAFELY: &str = "how to change the io_timeout safely";
+
+/// Returns the answer for a file whose seed 0 fails.
+fn failure(name: &str, file: &str, options: &str) -> String {
+    let folder = folder(&format!("remedies-{name}"));
+    std::fs::write(folder.join("my.toml"), file).unwrap();
+    unwrapped(&run(&folder, &format!("simulate my.toml --seed 0 {options}"), 1))
+}
+
+fn outage(hosts: &str, event: &str) -> String {
+    format!("{VM}{hosts}\nevent = [{{ at = '150s', {event} }}]\nexpect.never = ['kill', 'reset']")
+}
+
+#[test]
+fn no_remedy_has_an_io_timeout_that_is_too_long_for_the_watchdog() {
+    for event in ["do = 'slow-io', latency = '22s..24s', lasts = '200s'", "do = 'cut', lasts = '90s'"] {
+        for (watchdog, is_safe) in [(30, false), (60, true)] {
+            let file = outage(&format!("cluster = {{ hosts = 2, watchdog = {watchdog} }}"), event);
+            let text = failure("newcomer", &file, "--profile sanlock_5_1");
+            assert_eq!(text.contains("`io_timeout = "), is_safe, "{text}");
+            assert!(is_safe || !text.contains("leaselab tune") || text.contains("--watchdog 30"), "{text}");
+        }
+    }
+}
+
+#[test]
+fn tune_warns_of_newcomers_by_the_stated_watchdog() {
+    for (watchdog, longest) in [(30, Some(14)), (32, Some(15)), (33, None)] {
+        let text = unwrapped(&run(root(), &format!("tune --length 90s --watchdog {watchdog}"), 0));
+        match longest {
+            Some(longest) => assert_has(&text, &[&format!("{watchdog} s, do not use an io_timeout above {longest}")]),
+            None => assert!(!text.contains("do not use an io_timeout"), "{text}"),
+        }
+    }
+}
+
+#[test]
+fn tune_warns_of_different_watchdogs_before_and_during_a_change() {
+    let folder = folder("remedies-watchdogs");
+    for more in ["", "--lvm", "--scenario my.toml"] {
+        let text = run(&folder, &format!("tune --length 30s --watchdog 100 {more}"), 0);
+        assert_has(&text, &["different watchdog timeouts, two can own one lease. So first shut down"]);
+    }
+    for seconds in [60, 100] {
+        let line = format!(
+            "2024-01-01 10:00:00 100 [1]: sanlock daemon started 3.9.0 host a{seconds} (n{seconds}) io_timeout 10 \
+             watchdog_fire_timeout {seconds}\n"
+        );
+        std::fs::write(folder.join(format!("n{seconds}.log")), line).unwrap();
+    }
+    let text = run(&folder, "tune n60.log n100.log --length 90s --watchdog 100", 0);
+    assert_has(&text, &["different watchdog timeouts, from 60 to 100 s", "The figures are for 100 s"]);
+}
+
+#[test]
+fn a_budget_that_ends_with_the_witness_decides_only_for_the_catalogue() {
+    let folder = folder("remedies-budget");
+    // With so many hosts, the witness takes far longer than the budget.
+    let file = outage("cluster.hosts = 30", "do = 'cut', lasts = '100s'") + "\nexpect.sanlock_3_8_5 = { I-UP = 0 }";
+    std::fs::write(folder.join("my.toml"), file).unwrap();
+    let text = unwrapped(&run(&folder, &format!("simulate my.toml {OLD} --budget 1ms"), 3));
+    assert!(text.contains("the budget was spent on the seeds") && !text.contains("did not show"), "{text}");
+    run(&folder, &format!("simulate write-lands-twice {OLD} --budget 1ms"), 0);
+}
+
+#[test]
+fn a_kill_is_blamed_on_the_io_timeout_that_was_tested() {
+    let mixed = "host = [{ io_timeout = 10 }, { io_timeout = 20 }]\nstorage = [{ fails_after = '150s' }]";
+    let text = failure("mixed", &outage(mixed, "do = 'cut', lasts = '100s'"), OLD);
+    assert_has(&text, &["Why it happened. io_timeout is 10 s on host A", "Give all hosts", SAFELY]);
+    assert!(!text.contains("no_path_retry"), "{text}");
+    let text = failure("default", &outage("cluster.io_timeout = 4", "do = 'cut', lasts = '45s'"), OLD);
+    assert_has(&text, &["Go back to the default", SAFELY]);
+}
+
+#[test]
+fn a_stray_write_before_a_clean_grant_is_not_blamed() {
+    let file = "run = { duration = '900s', heal = false }\nworkload.processes = 0\nexpect.beyond = true
+        cluster = { hosts = 2, starts = '0s..1s', use_watchdog = false }
+        event = [
+            { at = '50s', host = 'A', do = 'spawn' },
+            { at = '50s', host = 'B', do = 'spawn' },
+            { at = '59s', host = 'A', do = 'io', io = 'write', area = 'block', effect = '2s', answer = '1s' },
+            { at = '60s', host = 'A', do = 'acquire-on' },
+            { at = '105s', host = 'A', do = 'acquire-on' },
+            { at = '400s', host = 'A', do = 'stall-daemon', lasts = '400s' },
+            { at = '600s', host = 'B', do = 'acquire' },
+        ]";
+    for (property, effect) in [("I-EX", "'2s'"), ("I-EX", "'30s'"), ("I-WD", "'2s'")] {
+        let text = failure("stray", &file.replace("'2s'", effect), &format!("{OLD} --property {property}"));
+        assert!(text.contains("without a watchdog") && !text.contains("A13"), "{text}");
+    }
+}
+
+#[test]
+fn a_short_cut_beside_a_power_loss_strands_no_vm() {
+    for (seconds, is_stranded) in [(2, false), (30, false), (300, true)] {
+        let file = format!(
+            "{VM}expect.max_downtime = '60s'\nevent = [{{ at = '100s', do = 'cut', lasts = '{seconds}s' }}, \
+             {{ at = '100s', host = 'A', do = 'power-loss' }}]"
+        );
+        let text = failure("stranded", &file, OLD);
+        assert_eq!(text.contains("Use a storage that outlives"), is_stranded, "{text}");
+        assert_eq!(text.contains("must wait for 140 s"), !is_stranded, "{text}");
+    }
+}
+
+#[test]
+fn the_downtime_after_a_death_is_explained_by_the_wait_for_the_lease() {
+    let folder = folder("remedies-recipe");
+    run(&folder, "scenario new host-dies -o my.toml", 0);
+    let file = read(&folder.join("my.toml"));
+    for (more, wait) in [("", "must wait for 140 s"), ("[cluster]\nio_timeout = 5", "must wait for 100 s")] {
+        let text = failure("death", &format!("{file}{more}"), "");
+        assert_has(&text, &["node1 went down with the lease", wait, "Allow for that wait"]);
+        assert!(!text.contains("could not trace") && !text.contains("look longer"), "{text}");
+    }
+    let text = failure("death", &file.replace("lease = \"vm1\"", "").replace("= \"60s\"", "= \"5s\""), "");
+    assert!(!text.contains("must wait"), "{text}");
+}
