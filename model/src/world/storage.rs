@@ -524,6 +524,10 @@ impl World {
             self.limits.check_fault_model(is_marked, "a host that was marked dead gets its access back")?;
         }
         let cost = self.storage.may(at, action, &self.limits)?;
+        // The fault of the server has been counted already.
+        if matches!(*action, Action::SetPath { disk, state: PathState::Hung, .. } if self.is_server_away(disk)) {
+            return Ok(FREE);
+        }
         if let Action::Complete { disk, io, .. } = *action {
             let issued = self.storage.issued(disk, io)?;
             if !self.existing_host(issued.host)?.task_runs(issued.task) {

@@ -105,6 +105,8 @@ struct HostState {
     incoming: BTreeMap<ResourceIx, Host>,
     /// When each writer has last reported, unless it may be held up for a reason.
     reported_at: BTreeMap<ResourceIx, u64>,
+    /// When the last cut from each storage ends.
+    cut_until: BTreeMap<u8, u64>,
     /// Until when a cut explains a wait.
     excused_until: u64,
 }

@@ -5,6 +5,7 @@
 //! dead host depends on that age, too.
 
 use crate::durations::LONGEST;
+use crate::faults::Fault;
 use crate::origin::is_users;
 use crate::random::Range;
 use crate::scenario::{Anchor, Command, Moment, Scenario, ScriptedEvent};
@@ -24,11 +25,25 @@ fn has_own_time(event: &ScriptedEvent) -> bool {
     matches!(event.anchor, Anchor::Start | Anchor::After { what: Grant | Join | Renewal | Up | VmUp, .. })
 }
 
+/// Whether a command is a fault that `restore-path` ends.
+pub fn is_cut(command: &Command) -> bool {
+    matches!(command, Command::Cut(..) | Command::Fault(Fault::CutOne | Fault::CutAll | Fault::PathFails))
+}
+
+/// Returns how long a cut lasts, by its own length or until its repair. `None`: it has no end, or none that
+/// [`time_to_repair`] finds.
+pub fn length_of_cut(scenario: &Scenario, cut: &ScriptedEvent) -> Option<Range> {
+    let usual = if let Command::Fault(fault) = cut.command { Some(fault.usual_length()) } else { None };
+    let ends = cut.lasts.or(usual).into_iter().chain(time_to_repair(scenario, cut));
+    ends.reduce(|one, other| Range::new(one.low.min(other.low), one.high.min(other.high)))
+}
+
 /// Whether an event takes the storage with the leases away from a host, at a time of its own. A cut that the scenario
 /// allows to kill is no such outage.
 pub fn is_outage(scenario: &Scenario, event: &ScriptedEvent) -> bool {
     let has_leases = |storage: u8| scenario.lockspaces.iter().any(|lockspace| lockspace.storage == storage);
-    matches!(event.command, Command::Cut(_, only) if only.is_none_or(has_leases))
+    is_cut(&event.command)
+        && !matches!(event.command, Command::Cut(_, Some(only)) if !has_leases(only))
         && !event.host.is_some_and(|host| scenario.forbidden().kills_allowed_on.contains(Host(host)))
         && has_own_time(event)
 }
@@ -61,7 +76,7 @@ fn repairs_of<'a>(scenario: &'a Scenario, fault: &'a ScriptedEvent) -> impl Iter
     scenario.script.iter().filter(move |event| {
         is_repair(&event.command)
             && fault.lasts.is_none()
-            && (event.command == Command::Mend) == matches!(fault.command, Command::Cut(..))
+            && (event.command == Command::Mend) == is_cut(&fault.command)
             && event.host.zip(fault.host).is_none_or(|(one, other)| one == other)
             && (event.anchor != fault.anchor || event.at.high >= fault.at.low)
     })
@@ -131,7 +146,8 @@ fn series_up_to(scenario: &Scenario, faults: &[&ScriptedEvent], event: &Scripted
             let repairs = repairs_of(scenario, fault).filter(|repair| repair.host.is_none_or(|own| own == host));
             let times = repairs.map(|repair| repair.at.high);
             // Only the repair of a cut is sure to be its own.
-            if matches!(fault.command, Command::Cut(_, None)) { times.min() } else { times.max() }
+            let cuts_all_paths = is_cut(&fault.command) && !matches!(fault.command, Command::Cut(_, Some(_)));
+            if cuts_all_paths { times.min() } else { times.max() }
         };
         let hosts = (0..=u8::MAX).take(scenario.hosts.len()).filter(|host| fault.host.is_none_or(|own| own == *host));
         let repaired = hosts.filter_map(repaired_on).max();

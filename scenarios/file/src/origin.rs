@@ -18,10 +18,16 @@ fn is_of_series(name: &str) -> bool {
 /// such a scenario but not its file, and a trace changes its file but not its text.
 pub fn is_users(scenario: &Scenario) -> bool {
     let Scenario { name, file, .. } = scenario;
+    let has_file_of_catalogue = *file == format!("catalog/{name}.toml") && has_file_named(name);
+    !(has_file_of_catalogue || has_pinned_runs(scenario))
+}
+
+/// Whether a scenario is a variant, a sequence, generated, or one of the catalogue whose text no option has changed.
+pub fn has_pinned_runs(scenario: &Scenario) -> bool {
+    let Scenario { name, file, .. } = scenario;
     // The shrinker names its drafts like files.
     let is_file = file.ends_with(".toml") && !name.ends_with("-small");
     let is_of_series = is_of_series(name.trim_end_matches("-small")) && !is_file;
     let is_variant = name == file && name.contains('+');
-    let has_file_of_catalogue = || *file == format!("catalog/{name}.toml") && has_file_named(name);
-    !(is_of_series || is_variant || has_file_of_catalogue() || scenario.is_in_catalogue())
+    is_of_series || is_variant || scenario.is_in_catalogue()
 }

@@ -2,6 +2,7 @@
 //! functions. A *stalled* part, such as a thread or the daemon, does not run until it resumes.
 
 use crate::context::{Actors, Context};
+use crate::queue::Entry;
 use crate::steps::{QueuedStep, Undo};
 use model::action::Part;
 use model::setup::Host;
@@ -9,9 +10,10 @@ use model::{Action, Illegal};
 
 /// Schedules the end of a lasting fault after so many microseconds, and notes it in `cx.undos`, so that the healing of
 /// all faults can end the fault earlier.
-pub(crate) fn undo_after(cx: &mut Context<'_, impl Actors>, undo: Undo, micros: u64) {
+pub(crate) fn undo_after(cx: &mut Context<'_, impl Actors>, undo: Undo, micros: u64) -> Entry {
     let entry = cx.schedule_once(QueuedStep::Undo(undo), cx.now.after_micros(micros));
     cx.undos.push((entry, undo));
+    entry
 }
 
 /// Cuts the power of a host. It boots after `lasts` microseconds. `None`: it does not boot on its own.

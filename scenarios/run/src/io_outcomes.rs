@@ -406,7 +406,20 @@ fn steps_of_fault(
         }
         _ => return None,
     };
-    Some(Steps { fault: Some(fault), ..steps })
+    Some(Steps { fault: Some(fault), ..slowed(cx, host, disk, steps) })
+}
+
+/// Postpones the steps of a fault, so that it makes no I/O faster than a slow period allows.
+fn slowed(cx: &mut Context<'_, impl HasIos>, host: Host, disk: DiskId, mut steps: Steps) -> Steps {
+    if let Some(latency) = slow_periods::slow_latency(cx, host, disk)
+        && let Some(&(answer, _)) = steps.as_slice().iter().find(|(_, step)| matches!(step, Step::End(_)))
+    {
+        let delay = cx.dice.latency.within(latency).saturating_sub(answer.micros_since(cx.now));
+        for (at, _) in &mut steps.steps {
+            *at = at.after_micros(delay);
+        }
+    }
+    steps
 }
 
 /// Returns the steps of a write that gets this ending after `answer`, and lands after `effect`, both in microseconds.

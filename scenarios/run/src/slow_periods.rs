@@ -17,9 +17,15 @@ pub(crate) fn begin(cx: &mut Context<'_, impl Actors>, host: Host, event: u16, l
     cx.hosts[usize::from(host.0)].slow.extend(period.map(|period| Slowness { period, until, event }));
 }
 
-/// Returns how long an I/O takes that a host issues now, and counts it if it is slow. Of two periods, the slower one counts.
+/// Returns how long an I/O takes that a host issues now, and counts it if it is slow.
 #[inline]
 pub(crate) fn latency(cx: &mut Context<'_, impl Actors>, host: Host, disk: DiskId) -> Range {
+    slow_latency(cx, host, disk).unwrap_or(cx.case.scenario.latency)
+}
+
+/// Does the same, but returns `None` outside the periods. Of two periods, the slower one counts.
+#[inline]
+pub(crate) fn slow_latency(cx: &mut Context<'_, impl Actors>, host: Host, disk: DiskId) -> Option<Range> {
     let mut slowest = None::<Range>;
     for Slowness { period, until, event } in &cx.hosts[usize::from(host.0)].slow {
         if cx.now < *until && period.storage.is_none_or(|storage| storage == disk.0) {
@@ -31,5 +37,5 @@ pub(crate) fn latency(cx: &mut Context<'_, impl Actors>, host: Host, disk: DiskI
         cx.fired.count(Fault::SlowIo);
         cx.scripted.count(Fault::SlowIo);
     }
-    slowest.unwrap_or(cx.case.scenario.latency)
+    slowest
 }

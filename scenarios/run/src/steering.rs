@@ -68,7 +68,7 @@ fn begin(cx: &mut Simulation<'_>, occasion: Occasion, Strike { fault, planned }:
     let result = match (fault, occasion.task, occasion.process) {
         (Fault::TaskStall, Some(task), _) => hosts::stall(cx, occasion.host, Part::Task(task), Some(lasts)),
         (Fault::ProcessStop, _, Some(process)) => hosts::stall(cx, occasion.host, Part::Process(process), Some(lasts)),
-        _ => injection::inject_into(cx, fault, occasion.host, lasts),
+        _ => injection::inject_into(cx, crate::paths::FaultSource::Chance, fault, occasion.host, lasts),
     };
     if result.is_ok() {
         cx.fired.count(fault);

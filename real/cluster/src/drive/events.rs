@@ -39,7 +39,11 @@ impl Driver<'_> {
                 hosts.into_iter().try_for_each(|host| self.on_event(index, event, host))?;
             }
             Due::PowerOn(host) => self.power_on(host)?,
-            Due::Mend(host, storages) => self.set_cut(host, &storages, false),
+            Due::Mend(host, mut storages) => {
+                let now = self.rack.now();
+                storages.retain(|storage| self.state(host).cut_until.get(storage).is_none_or(|end| *end <= now));
+                self.set_cut(host, &storages, false);
+            }
             Due::Services(host, script, jobs) => {
                 self.change_services(host, &script);
                 self.state(host).jobs.extend(jobs);
@@ -105,12 +109,18 @@ impl Driver<'_> {
         Ok(())
     }
 
-    /// Cuts paths. As in the simulator, nothing happens if one of them is cut already.
+    /// Cuts paths. As in the simulator, each stays cut until the last of its cuts has ended.
     fn cut(&mut self, host: Host, storages: Vec<u8>, lasts: Option<u64>) {
-        if !storages.iter().any(|storage| self.rack.switch.is_cut(guest_of(host), *storage)) {
-            self.set_cut(host, &storages, true);
-            self.after(lasts, Due::Mend(host, storages));
+        let end = lasts.map_or(u64::MAX, |lasts| self.rack.now() + lasts);
+        for &storage in &storages {
+            let was_cut = self.rack.switch.is_cut(guest_of(host), storage);
+            let until = self.state(host).cut_until.entry(storage).or_default();
+            *until = if was_cut { end.max(*until) } else { end };
+            if !was_cut {
+                self.set_cut(host, &[storage], true);
+            }
         }
+        self.after(lasts, Due::Mend(host, storages));
     }
 
     fn set_cut(&mut self, host: Host, storages: &[u8], is_cut: bool) {

@@ -189,7 +189,7 @@ const VERBS: &[Verb] = verbs! {
         "stall": Needed [PART] {}
         /// A stalled part of the host goes on.
         "resume": Needed [PART] {}
-        /// The host loses the path to its disks, for `lasts`.
+        /// The host loses the path to its disks, for `lasts`. If cuts overlap, the path is lost until the last has ended.
         "cut": OrAll [] {
             /// What happens to I/O on the lost path.
             "state": Word(&[

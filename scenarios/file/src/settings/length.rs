@@ -3,8 +3,7 @@
 use super::times::{lengthen, text_of};
 use super::{table_mut, tables_mut};
 use crate::durations::parse_duration;
-use crate::moments::{LENGTH_KEY, is_outage, time_to_repair};
-use crate::random::Range;
+use crate::moments::{LENGTH_KEY, is_cut, is_outage, length_of_cut, time_to_repair};
 use crate::scenario::{Command, Scenario, ScriptedEvent};
 use toml::Value;
 
@@ -16,9 +15,8 @@ pub(super) fn apply(scenario: &Scenario, text: &str) -> Result<Scenario, String>
         return Err(format!("{LENGTH_KEY}: expected an [[event]] with do = \"cut\", found none"));
     }
     // A repair ends all cuts of its host, so the other cuts get a length of their own in its place.
-    let needs_repair = |event: &ScriptedEvent| {
-        matches!(event.command, Command::Cut(..)) && event.lasts.is_none() && !is_outage(scenario, event)
-    };
+    let needs_repair =
+        |event: &ScriptedEvent| is_cut(&event.command) && event.lasts.is_none() && !is_outage(scenario, event);
     let has_repairs = scenario.incident.is_none() && scenario.script.iter().any(|event| event.command == Command::Mend);
     if let Some(cut) =
         scenario.script.iter().find(|it| has_repairs && needs_repair(it) && time_to_repair(scenario, it).is_none())
@@ -33,10 +31,7 @@ pub(super) fn apply(scenario: &Scenario, text: &str) -> Result<Scenario, String>
         for (table, event) in tables_mut(file, "event").zip(&scenario.script) {
             if is_outage(scenario, event) {
                 table.insert("lasts".to_owned(), text_of(lasts));
-            } else if let Some(own) =
-                time_to_repair(scenario, event).filter(|_| matches!(event.command, Command::Cut(..)))
-            {
-                let own = event.lasts.map_or(own, |it| Range::new(own.low.min(it.low), own.high.min(it.high)));
+            } else if let Some(own) = length_of_cut(scenario, event).filter(|_| is_cut(&event.command)) {
                 table.insert("lasts".to_owned(), text_of(own));
             }
             if event.command != Command::Mend {
