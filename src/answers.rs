@@ -121,12 +121,13 @@ impl Answers<'_> {
             described::print_advice(run, account, (searched.as_ref(), longer.as_deref()), self.detail, screen)?;
         }
         screen.lines(crash)?;
-        if let Some((paragraph, command)) = confirmed::of_run(run.head()) {
+        let described = searched.as_ref().map_or(&[][..], Remedies::weak_points);
+        if let Some((paragraph, command)) = confirmed::of_run(run.head(), described) {
             screen.prose(&format!("{paragraph}\n"))?;
             if let Some(details) = confirmed::details(run.head()).filter(|_| self.detail.verbose) {
                 screen.prose(&format!("{details}\n"))?;
             }
-            screen.prose(&format!("To try it with a real sanlock on this computer: {command}\n\n"))?;
+            screen.prose(&format!("To try the sanlock installed here: {command}\n\n"))?;
         }
         Ok(searched)
     }
@@ -201,7 +202,7 @@ pub(crate) fn witness_command(scenario: &Scenario, judged: &CheckResult, invocat
     };
     let purpose = match advice {
         WitnessAdvice::Stale(_) => "To find other runs that show the expected failure",
-        _ => "If you accept this failure, note it as expected in the scenario's file",
+        _ => "If you accept this failure, list it as expected",
     };
     let beyond = judged.seed.filter(|seed| !SEARCHED.contains(seed) && judged.property.is_some());
     let seeds = beyond.map_or(String::new(), |seed| format!(" --seeds {seed}..={seed}"));

@@ -1,6 +1,7 @@
 //! Words the errors of the argument parser, clap, as one line each: what is wrong, what was probably meant, and which
 //! help tells more. clap's own text has several paragraphs, and advice for programs that take any text.
 
+use crate::guesses;
 use crate::misuse::Misuse;
 use clap::Command;
 use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
@@ -66,7 +67,12 @@ pub(crate) fn misuse(error: &Error, words: &[OsString], program: &Command) -> Mi
         None => Some(word),
     };
     let similar = similar.and_then(present).map(|word| format!(" (did you mean {word}?)"));
-    let hint = similar.into_iter().chain(elsewhere).collect::<String>();
+    let guess = match error.kind() {
+        ErrorKind::UnknownArgument => guesses::hint(&argument),
+        ErrorKind::InvalidSubcommand => guesses::hint(&all(ContextKind::InvalidSubcommand).concat()),
+        _ => None,
+    };
+    let hint = guess.unwrap_or_else(|| similar.into_iter().chain(elsewhere).collect());
     Misuse::new(format_args!("{what}{hint}. See: leaselab help{path}"))
 }
 

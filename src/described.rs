@@ -100,11 +100,8 @@ pub(crate) fn failure(judged: &CheckResult, profile: ProfileName, account: Optio
     let engine = outcome::engine_line(profile, judged.sanlock.as_deref());
     let without_run = || format!("{}.\n{engine}", outcome::headline(judged));
     let description = account.map_or_else(without_run, |account| account.text_with(&engine));
-    let mut terms = account.map_or(Vec::new(), Account::terms).join(" ");
-    if !terms.is_empty() {
-        terms += "\n\n";
-    }
-    format!("{description}\n{terms}{}{}Again: {again}\n", outcome::legend(judged), outcome::line(judged))
+    let why = account.map_or(String::new(), Account::ballot_line);
+    format!("{description}\n{why}{}{}Again: {again}\n", outcome::expectation_line(judged), outcome::line(judged))
 }
 
 /// Returns the line that names the engine of a recorded run.
@@ -122,10 +119,6 @@ pub(crate) fn print(
     screen: &mut Screen,
 ) -> Result<(), Misuse> {
     screen.with_headline(account.finding.severity).prose(&(account.text_with(engine) + "\n"))?;
-    let terms = account.terms();
-    if !terms.is_empty() {
-        screen.prose(&(terms.join(" ") + "\n\n"))?;
-    }
     if detail.verbose {
         for line in summary {
             screen.lines(&format!("  {}\n", shown(line)))?;

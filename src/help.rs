@@ -13,14 +13,13 @@ use text::wrap::labelled;
 /// What `leaselab` prints alone, and for `-h` and `--help`. With the next prompt, it fits a terminal of 80 by 24.
 const FIRST_SCREEN: &str = include_str!("help/first-screen.txt");
 
-/// The commands in groups, the most used first.
-const COMMANDS: [(&str, &[&str]); 6] = [
-    ("Commands that test a failure", &["scenario", "simulate", "gate", "expect"]),
-    ("Commands for a recorded run", &["replay", "shrink", "report", "status", "confirm"]),
-    ("Commands for your cluster", &["tune", "what-if", "doctor", "image"]),
+/// The commands in groups: the harness, the tools for operators, and work on sanlock.
+const COMMANDS: [(&str, &[&str]); 5] = [
+    ("Commands that test a scenario", &["scenario", "simulate", "check", "gate", "expect", "what-if", "merge"]),
+    ("Commands for a recorded run", &["replay", "shrink", "report", "status"]),
+    ("Commands for operators", &["tune", "doctor", "image"]),
+    ("Commands for work on sanlock and leaselab", &["confirm", "compare-daemon", "mutants"]),
     ("Commands that look things up", &["list", "explain", "completions", "man", "help"]),
-    ("Commands for proofs and long searches", &["check", "merge"]),
-    ("Commands for developers of sanlock and leaselab", &["compare-daemon", "mutants"]),
 ];
 
 /// The options in groups, by their long names, or else their letters. Options that are not listed come first, under

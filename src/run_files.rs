@@ -113,7 +113,7 @@ impl RunFiles {
         let command_of = |check: &CheckResult| self.commands.borrow().get(check.page.as_ref()?).cloned();
         let mut notes = reports::tested::lines(&scope.tested);
         if let ([proof], [check]) = (&scope.searches[..], judged) {
-            notes += &if check.property.is_none() { proof.lines() } else { proof.finder_line() };
+            notes += &if check.property.is_none() { proof.lines(true) } else { proof.finder_line() };
         }
         let text = || index.text_with_section(&command_of, &notes, &Default::default());
         let fill = |file: &mut File| file.write_all(text().as_bytes());

@@ -180,6 +180,7 @@ pub(crate) fn did_you_mean(word: &str) -> String {
     let names = catalogue().into_iter().chain(worlds()).map(|scenario| scenario.name).collect::<Vec<_>>();
     let near = nearest(word, names.iter().map(String::as_str));
     near.map(|near| format!(" (did you mean {near}?)")).unwrap_or_default()
+        + &crate::guesses::hint(word).unwrap_or_default()
 }
 
 /// Reads all `*.toml` files in a folder as scenarios, in the order of their names. Fails if there is none. Notes the

@@ -5,6 +5,7 @@
 use crate::documents::starred;
 use crate::findings;
 use crate::markdown::{code, heading, row};
+use explain::weak_points::WeakPoint;
 use model::history::Property;
 use scenarios::{Claim, ProfileName, Scenario, Trace};
 use serde::Deserialize;
@@ -121,7 +122,7 @@ pub fn conditions(run: &Trace) -> Option<String> {
 /// all, or if the run shows no finding of [`findings::ALL`].
 #[doc(hidden)]
 pub fn who_is_affected(run: &Trace) -> Vec<String> {
-    finding_in(run).map(findings::Finding::who_is_affected).unwrap_or_default()
+    finding_in(run).map(|finding| finding.who_is_affected(&[])).unwrap_or_default()
 }
 
 fn finding_in(run: &Trace) -> Option<&'static findings::Finding> {
@@ -141,8 +142,8 @@ fn recorded_violation(run: &Trace) -> Option<Property> {
 
 /// Returns a paragraph that says whether real daemons show the violation of this run, too, and the command that checks
 /// it. `None` unless the engine violated a property as a release of sanlock in an unchanged scenario of the catalogue,
-/// and a release was tried.
-pub fn of_run(run: &Trace) -> Option<(String, String)> {
+/// and a release was tried. The reader already knows the conditions of the `described` weak points.
+pub fn of_run(run: &Trace, described: &[WeakPoint]) -> Option<(String, String)> {
     let (scenario, property) = (&run.scenario, recorded_violation(run)?);
     let mut sentences = what_releases_did(&scenario.name, property);
     if sentences.is_empty() {
@@ -153,7 +154,7 @@ pub fn of_run(run: &Trace) -> Option<(String, String)> {
     }
     if let Some(finding) = finding_in(run) {
         sentences.extend(finding.beyond_the_sandbox());
-        sentences.extend(finding.who_is_affected());
+        sentences.extend(finding.who_is_affected(described));
     }
     // Few computers have sanlock 5 installed.
     let build = if scenario.needs_sanlock_5() { " --sanlock PATH-OF-SANLOCK-5" } else { "" };

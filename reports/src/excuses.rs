@@ -6,11 +6,8 @@ use lease_core::profile::Original;
 use model::excuse::{Excuse, Excused, Scope};
 use model::history::Property;
 use serde::{Deserialize, Serialize};
-use text::number::{counted, grouped};
+use text::number::grouped;
 use text::table::columns;
-
-/// How many rules a sentence names.
-const NAMED: usize = 3;
 
 /// Says which properties were not judged in full, the most important first. If `only` one property was searched for,
 /// the others do not matter. `None`: no excuse was used.
@@ -22,19 +19,15 @@ pub fn sentence(excused: &Excused, only: Option<Property>, runs: u64) -> Option<
             properties.push(property);
         }
     }
-    if properties.is_empty() {
-        return None;
-    }
     properties.sort_by_key(|property| property.rule().rank);
-    let demands = properties.iter().take(NAMED).map(|property| format!("that {}", demand(*property)));
-    let demands = demands.collect::<Vec<_>>().join(", nor ");
+    let (worst, others) = properties.split_first()?;
     let run = if runs == 1 { "run" } else { "runs" };
-    let mut text = format!("For a part of the {run}, leaselab did not check {demands}.");
-    if properties.len() > NAMED {
-        let more = counted((properties.len() - NAMED) as u64, "more rule");
-        text += &format!(" The same goes for {more}, which --verbose lists.");
+    let mut text = format!("For a part of the {run}, leaselab did not check that {}", demand(*worst));
+    if !others.is_empty() {
+        let ids = others.iter().map(|property| property.id()).collect::<Vec<_>>().join(", ");
+        text += &format!(", nor the {} {ids}", if others.len() == 1 { "rule" } else { "rules" });
     }
-    Some(text)
+    Some(text + ".")
 }
 
 /// Returns a table of the excuses that were used, and a line about the answers. Empty if there were none of either.

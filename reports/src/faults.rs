@@ -32,7 +32,7 @@ pub fn without_effect(scenario: &Scenario, profile: ProfileName, counts: &Counts
     });
     let (mut sentences, mut switched_off) = (Vec::new(), Vec::new());
     for (fault, wish) in missing {
-        if let Some(why) = obstacle(scenario, profile, fault, wish) {
+        if let Some(why) = obstacle(scenario, profile, fault, wish, counts) {
             sentences.push(format!("The fault {} took no effect, because {why}.", fault.id()));
         } else if scenario.mix != Mix::Uniform && counts.enabled.get(fault.id()).is_none_or(|seeds| *seeds == 0) {
             switched_off.push(fault.id());
@@ -52,7 +52,13 @@ pub fn without_effect(scenario: &Scenario, profile: ProfileName, counts: &Counts
     sentences
 }
 
-fn obstacle(scenario: &Scenario, profile: ProfileName, fault: Fault, wish: FaultWish) -> Option<String> {
+fn obstacle(
+    scenario: &Scenario,
+    profile: ProfileName,
+    fault: Fault,
+    wish: FaultWish,
+    counts: &Counts,
+) -> Option<String> {
     Some(match fault {
         Fault::Torn if scenario.geometry.sector() == 512 => {
             "a block of 512 bytes lands whole. Set sector = 4096 under [disk]".to_owned()
@@ -67,7 +73,15 @@ fn obstacle(scenario: &Scenario, profile: ProfileName, fault: Fault, wish: Fault
             )
         }
         _ if fault.trigger() == Trigger::Ghost => {
-            "it needs a crash while a write is in flight, and that is rare".to_owned()
+            let has_crashed = [Fault::PowerLoss, Fault::DaemonKill]
+                .iter()
+                .any(|crash| counts.fired.get(crash.id()).is_some_and(|times| *times > 0));
+            let ending = if has_crashed {
+                ", and that is rare"
+            } else {
+                ". Add power-loss under [faults], or lower its `every`"
+            };
+            format!("it needs a crash while a write is in flight{ending}")
         }
         _ => return None,
     })

@@ -155,30 +155,6 @@ impl HarmIn {
         self.losses().into_iter().chain(down).collect()
     }
 
-    /// Says why runs that break no rule can do such harm. `None`: they did no harm that needs a reason.
-    pub fn reason(&self) -> Option<&'static str> {
-        let kinds = [&self.vms, &self.volumes, &self.leases];
-        if self.resets > 0 {
-            Some(
-                "A watchdog resets its host on purpose if sanlock there can neither renew its leases nor stop their \
-                 users, as after a crash of sanlock. Otherwise another host could not take over safely.",
-            )
-        } else if kinds.iter().any(|kind| kind.killed_by_sanlock > 0) {
-            Some(
-                "sanlock stops the users of a lease on purpose when their host must give it up, as after a long loss \
-                 of storage. Otherwise another host could not take over safely.",
-            )
-        } else if self.vms.killed_while_paused > 0 {
-            Some("vdsm, oVirt's agent on each host, kills a VM that an I/O error has paused if it may not resume it.")
-        } else if kinds.iter().any(|kind| kind.failed_writes > 0) {
-            Some("A write fails if the storage refuses it, or is away for longer than its host queues I/O.")
-        } else if kinds.iter().any(|kind| kind.downtime.count() > 0) {
-            Some("Downtime includes the time spent waiting for the storage, or for another host to take over.")
-        } else {
-            None
-        }
-    }
-
     /// Returns the headline of a result without its last full stop, and a line with the harm that it does not name.
     /// `only` is the property that was searched for, if all others were ignored.
     pub fn opening(&self, judged: &CheckResult, only: Option<Property>) -> (String, String) {
@@ -228,6 +204,47 @@ pub fn lines<'a>(all: &[HarmIn], judged: impl IntoIterator<Item = &'a CheckResul
         lines.push(format!("Both hosts had the volume active. {OF_SHARED_WRITERS}"));
     }
     lines
+}
+
+/// Returns lines that say why the harm of these runs is no failure, and how a scenario makes it one.
+pub fn how_to_forbid<'a>(all: &[HarmIn], mut scenarios: impl Iterator<Item = &'a scenarios::Scenario>) -> String {
+    let limits_kills = scenarios.all(|it| it.forbidden().kill && !it.forbidden().kills_allowed_on.is_empty());
+    let lead = "Kills happened only on the hosts on which the file allows them (kills_allowed_on).\n";
+    (if limits_kills { lead } else { "" }).to_owned() + &missing_limits(all, limits_kills)
+}
+
+fn missing_limits(all: &[HarmIn], limits_kills: bool) -> String {
+    let any = |count: fn(&HarmTo) -> u64| {
+        all.iter().flat_map(|harm| [&harm.vms, &harm.volumes, &harm.leases]).any(|kind| count(kind) > 0)
+    };
+    let has_resets = all.iter().any(|harm| harm.resets > 0);
+    let mut never = Vec::new();
+    if !limits_kills && any(|kind| kind.killed_by_sanlock + kind.killed_by_reset + kind.killed_while_paused) {
+        never.push("kill");
+    }
+    if has_resets {
+        never.push("reset");
+    }
+    if never.is_empty() && any(|kind| kind.failed_writes) {
+        never.push("failed-write");
+    }
+    let has_downtime = any(|kind| kind.downtime.count());
+    if never.is_empty() {
+        let line = "Downtime fails a run only above the max_downtime that you set under [expect].\n";
+        return if has_downtime { line.to_owned() } else { String::new() };
+    }
+    let reason = if has_resets {
+        "A reset prevents a split brain, so it fails a run only if you forbid it"
+    } else if !limits_kills && any(|kind| kind.killed_by_sanlock) {
+        "sanlock kills to prevent a split brain, so that fails a run only if you forbid it"
+    } else {
+        "Such harm fails a run only if you forbid it"
+    };
+    if limits_kills {
+        never.insert(0, "kill");
+    }
+    let downtime = if has_downtime { " or max_downtime" } else { "" };
+    format!("{reason}: set never = {never:?}{downtime} under [expect] in the scenario.\n")
 }
 
 /// Says what has not happened in runs that did harm and broke no rule.

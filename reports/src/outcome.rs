@@ -9,7 +9,6 @@ use lease_core::printable::shown;
 use model::external::External;
 use model::history::Property;
 use scenarios::ProfileName;
-use std::collections::BTreeSet;
 use text::number::{counted, grouped};
 
 /// The headline of a run or a conversation that a real program has ended by failing.
@@ -43,6 +42,7 @@ pub fn lacks_expected_violation(judged: &CheckResult) -> bool {
     judged.verdict == CampaignVerdict::Violated
         && judged.standing == Expectation::Undecided
         && judged.searched.is_none()
+        && judged.expected_properties.iter().any(|id| judged.violations.iter().all(|found| found.property != *id))
 }
 
 /// Says that no rule was broken. If `only` one property was searched for, says so of that property alone, because other
@@ -231,10 +231,7 @@ pub fn rarity(judged: &CheckResult) -> Option<String> {
     if one_in <= 1 {
         return None;
     }
-    Some(format!(
-        "More runs could still find a failure. With 95 % confidence, fewer than 1 in {} runs would have one.",
-        grouped(one_in)
-    ))
+    Some(format!("With 95 % confidence, fewer than 1 in {} further runs would fail.", grouped(one_in)))
 }
 
 /// Says what a property demands, as a clause that can follow "the rule that".
@@ -287,44 +284,16 @@ pub fn what_can_happen(property: Property) -> String {
     first.to_lowercase() + rest
 }
 
-/// Returns a line that makes the [`line()`] of a check readable: it explains the ids of its rules, "as expected", and
-/// its seed. Empty if that line has none of these.
+/// Returns the line that says what the scenario's `[expect]` makes of a result. Empty: it lists no such failure.
 #[doc(hidden)]
-pub fn legend(judged: &CheckResult) -> String {
-    let broken = judged.property.as_deref().and_then(Property::from_id);
-    let mut sentences = Vec::new();
-    if let Some(broken) = broken {
-        sentences.push(format!("This breaks {}.", rule_in_words(broken)));
-    }
-    if let Some(share) = judged.share.filter(|_| broken.is_some() && !judged.has_stopped_at_violation()) {
-        sentences.push(format!(
-            "There was a failure in {} of {}.",
-            grouped(share.violating),
-            counted(share.seeds, "run")
-        ));
-    }
+pub fn expectation_line(judged: &CheckResult) -> &'static str {
     if fails_with_other_seeds(judged) {
-        let sentence = "The scenario is meant to show a failure, but only with other seeds than this. The seed is \
-            the number that chooses a run.";
-        sentences.push(sentence.to_owned());
+        "This seed passes, but the scenario expects other seeds to fail.\n"
+    } else if judged.property.is_some() && judged.standing == Expectation::Expected {
+        "The scenario lists such a failure under [expect], so it counts as exit status 0.\n"
+    } else {
+        ""
     }
-    let described = judged.violations.iter().find(|found| judged.property.as_ref() == Some(&found.property));
-    let first = described.and_then(|found| Property::from_id(found.first_property()));
-    if let Some(first) = first.filter(|first| Some(*first) != broken) {
-        sentences.push(format!("Before that, the same run broke {}.", rule_in_words(first)));
-    }
-    for other in named_properties(judged) {
-        if Some(other) != broken && Some(other) != first {
-            sentences.push(format!("{other} is the rule that {}.", demand(other)));
-        }
-    }
-    if broken.is_some() && judged.standing == Expectation::Expected {
-        sentences.push("The scenario is meant to show such a failure, so it counts as expected.".to_owned());
-    }
-    if judged.property.is_some() && judged.seed.is_some() && judged.guided.is_none() {
-        sentences.push("The seed is the number that repeats the run.".to_owned());
-    }
-    if sentences.is_empty() { String::new() } else { sentences.join(" ") + "\n" }
 }
 
 /// Whether a single run has held in a scenario that expects a violation of some seed.
@@ -333,21 +302,6 @@ fn fails_with_other_seeds(judged: &CheckResult) -> bool {
         && judged.standing == Expectation::Expected
         && judged.runs() == 1
         && judged.searched.is_none()
-}
-
-/// Returns the properties that the [`line()`] of a check can name.
-fn named_properties(judged: &CheckResult) -> BTreeSet<Property> {
-    let mut ids = Vec::new();
-    for violation in &judged.violations {
-        ids.push(violation.property.as_str());
-        if judged.property.as_ref() == Some(&violation.property) {
-            ids.push(violation.first_property());
-        }
-    }
-    if judged.standing != Expectation::Expected || fails_with_other_seeds(judged) {
-        ids.extend(judged.expected_properties.iter().copied());
-    }
-    ids.into_iter().filter_map(Property::from_id).collect()
 }
 
 /// Returns a line that names a check and explains its result.

@@ -14,7 +14,6 @@ use crate::results::{CampaignVerdict, CheckResult};
 use model::history::Property;
 use scenarios::ProfileName;
 use serde::{Serialize, Serializer};
-use text::number::grouped;
 
 /// The program that has searched a world.
 #[doc(hidden)]
@@ -39,7 +38,7 @@ impl Checker {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Proof {
-    scenario: String,
+    pub scenario: String,
     profile: &'static str,
     pub checker: Checker,
     /// The other checker, if it has come to the same result.
@@ -102,7 +101,8 @@ impl Proof {
 #[non_exhaustive]
 pub struct OtherRelease {
     version: &'static str,
-    /// The rule that the release breaks. `None`: its search has stopped after [`OtherRelease::STATES`].
+    /// The rule that the release breaks. `None`: its search has stopped after [`OtherRelease::STATES`], or has had
+    /// only one of the derived worlds.
     broken: Option<Property>,
     /// The command that searches the world with this release.
     command: String,
@@ -115,6 +115,14 @@ impl OtherRelease {
     pub fn new(profile: ProfileName, broken: Option<Property>, command: String) -> OtherRelease {
         OtherRelease { version: profile.release().unwrap_or_default(), broken, command }
     }
+
+    /// Says what the release does, as a sentence without its subject.
+    fn result(&self) -> String {
+        match self.broken {
+            Some(property) => format!("breaks a rule here ({})", rule(property).short),
+            None => "is not decided, because it was searched only in part".to_owned(),
+        }
+    }
 }
 
 /// JSON has one line of text for each release.
@@ -126,10 +134,6 @@ impl Serialize for OtherRelease {
 
 impl std::fmt::Display for OtherRelease {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let result = match self.broken {
-            Some(property) => format!("breaks a rule here ({})", rule(property).short),
-            None => format!("is not decided within {} states", grouped(OtherRelease::STATES)),
-        };
-        write!(f, "sanlock {} {result}: {}", self.version, self.command)
+        write!(f, "sanlock {} {}: {}", self.version, self.result(), self.command)
     }
 }

@@ -71,7 +71,10 @@ pub fn interrupted(name: &str, profile: ProfileName, expected: &Expected) -> Che
         seconds: 0.0,
         counts: Counts::default(),
     };
-    CheckResult { why: "the gate ended before this test was finished".to_owned(), ..campaign.judge() }
+    CheckResult {
+        why: "interrupted, or ended by --fail-fast, before this test was finished".to_owned(),
+        ..campaign.judge()
+    }
 }
 
 /// Returns the two fields in which results publish the ruling on this evidence.

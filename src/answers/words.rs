@@ -6,8 +6,7 @@ use crate::harness::origin::is_own;
 use crate::misuse::Misuse;
 use crate::screen::Screen;
 use crate::selection::word;
-use model::history::Property;
-use reports::harm::OF_SHARED_WRITERS;
+use reports::harm::{OF_SHARED_WRITERS, how_to_forbid};
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use reports::{excuses, faults, outcome};
 use scenarios::{Case, Scenario};
@@ -15,8 +14,6 @@ use text::number::counted;
 
 /// For how many machines `--verbose` explains the allowed downtime.
 const WINDOWS_MAX: usize = 3;
-
-const SPLIT_BRAIN: &str = "In a split brain, two hosts own one lease or write to one disk.";
 
 const OF_GUIDED_RUNS: &str = "In guided runs, leaselab places the faults at dangerous moments, and more often than the \
     scenario says. So they do not show how rare a failure is. To learn that, use --estimate in place of --guided.\n";
@@ -75,7 +72,7 @@ impl Answers<'_> {
         text
     }
 
-    /// Says why runs without a violation did harm, and whether that needs any action.
+    /// Says why the harm of runs without a violation is no failure.
     fn of_harm(&self, Finished { subject, judged, harm, run, .. }: &Finished<'_>) -> String {
         let sentences = harm.sentences();
         if judged.property.is_some() || sentences.is_empty() {
@@ -92,36 +89,21 @@ impl Answers<'_> {
             return text;
         }
         if run.is_none() {
-            if judged.runs() > 1 {
-                text += "The numbers cover all runs together. ";
-            }
-            text += &format!("{SPLIT_BRAIN}\n\n");
-            text.extend(crate::advice::of_servers(subject.scenario).map(|warning| warning + "\n\n"));
+            text.extend(crate::advice::of_servers(subject.scenario).map(|warning| warning + "\n"));
         }
-        if let Some(reason) = harm.reason() {
-            text += &format!("{reason} ");
-        }
-        text += "The scenario allows this harm, so it is no failure. If you can accept it, too, it needs no action.";
-        if is_own(subject.scenario) {
-            text += " To fail on it, set never = [\"kill\", \"reset\"] or max_downtime under [expect] in your file.";
-        }
-        text + "\n\n"
+        text + &how_to_forbid(std::slice::from_ref(harm), std::iter::once(subject.scenario))
     }
 
-    /// Returns the verdict with its legend, and says which rules were checked.
-    fn of_verdict(&self, Finished { judged, excused, harm, run, .. }: &Finished<'_>) -> String {
+    /// Returns the verdict, and says which rules were checked.
+    fn of_verdict(&self, Finished { judged, excused, run, .. }: &Finished<'_>) -> String {
         let mut text = String::new();
-        if self.is_alone && judged.property.is_none() {
-            if let Some(only) = self.options.property {
-                text += &format!("The only check was {}.\n", outcome::rule_in_words(only));
-            } else if holds_as_expected(judged) && harm.sentences().is_empty() {
-                let example = outcome::demand(Property::Exclusion);
-                text += &format!("The rules say what must be true in every run, such as that {example}.\n");
-            }
+        if let Some(only) = self.options.property.filter(|_| self.is_alone && judged.property.is_none()) {
+            text += &format!("The only check was {}.\n", outcome::rule_in_words(only));
         }
         // The headline says all of a result that simply holds.
         if !self.is_alone || !holds_as_expected(judged) {
-            text += &(outcome::legend(judged) + &outcome::line(judged));
+            text += outcome::expectation_line(judged);
+            text += &outcome::line(judged);
         } else if let Some(rarity) = outcome::rarity(judged) {
             text += &(rarity + "\n");
         }
@@ -182,7 +164,7 @@ fn of_further_search(Finished { judged, harm, searched_on, .. }: &Finished<'_>) 
         }
         Some(runs @ 2..) => {
             let runs = counted(runs, if judged.guided.is_some() { "guided run" } else { "run" });
-            format!("leaselab also looked for something worse, and found no split brain in {runs}. {SPLIT_BRAIN}\n")
+            format!("leaselab also looked for something worse, and found no split brain in {runs}.\n")
         }
         _ => String::new(),
     }

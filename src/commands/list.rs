@@ -380,6 +380,7 @@ fn print(kinds: &[Kind], words: &[String], filter: &Filter, screen: &mut Screen)
     if sections.is_empty() {
         let kind = words.first().and_then(|word| scenarios::nearest(word, Kind::ALL.map(|kind| kind.words()[1])));
         let hint = kind.filter(|_| kinds.len() > 1).map_or(String::new(), |kind| format!(" (did you mean {kind}?)"));
+        let hint = crate::guesses::hint(&words.join(" ")).unwrap_or(hint);
         screen.warn(&format!("no entry of the list contains {}{hint}", words.join(" and ")));
     }
     Ok(u8::from(sections.is_empty()))

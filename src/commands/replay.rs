@@ -12,9 +12,7 @@ use crate::traces;
 use clap::Args;
 use lease_core::printable::{quoted, shown};
 use model::Instant;
-use model::history::Property;
 use reports::account::{Account, Severity};
-use reports::outcome::rule_in_words;
 use scenarios::{
     Case, Claim, ProfileName, Replay, Run, Trace, lines_between, replay_file_strictly, replay_run, world_of,
 };
@@ -111,7 +109,7 @@ fn print_replay(trace: &dyn Run, case: &Case<'_>, arguments: &Arguments, screen:
     listener.story.include_steps(&account);
     let summary = listener.story.lines(&replayed.verdict);
     described::print(&account, &described::engine_of(head), &summary, arguments.detail, screen)?;
-    screen.prose(&account.faults_line())?;
+    screen.prose(&(account.ballot_line() + &account.faults_line()))?;
     screen.lines(&crash)?;
     if arguments.detail.verbose {
         screen.lines(&excuses)?;
@@ -119,46 +117,19 @@ fn print_replay(trace: &dyn Run, case: &Case<'_>, arguments: &Arguments, screen:
     screen.prose(&traces::note_about_seed(head, replayed.digest))?;
 
     let (found, agrees) = (Claim::of(&replayed.verdict), replayed.agrees_with(head));
-    let comparison = if agrees {
-        "worked: it ended as the recorded run did"
-    } else {
-        "failed: it did not end as the recorded run did"
+    let comparison = match (agrees, replayed.verdict.is_own_failure()) {
+        (true, false) => "ended as the recorded run did, so the exit status is 0",
+        (true, true) => "ended as the recorded run did",
+        (false, _) => "failed: it did not end as the recorded run did",
     };
-    screen.prose(&format!("The replay {comparison}.{}\n", legend(&head.verdict, &found)))?;
+    screen.prose(&format!("The replay {comparison}.\n"))?;
     if found != Claim::Holds && arguments.trace.extension().is_some_and(|extension| extension == "trace") {
         let (file, programs) = (quoted(&arguments.trace.to_string_lossy()), arguments.real.given());
         screen.prose(&format!("For a page with the cause and what helps: leaselab report {file}{programs}\n"))?;
     }
-    screen.prose(&introduce_last_lines(&found))?;
     screen.prose(&format!("{} ({}), seed {}\n", shown(&head.scenario.name), head.profile, head.seed))?;
     screen.lines(&format!("expected: {}\nfound: {replayed}\n", head.verdict))?;
     Ok(u8::from(!agrees || replayed.verdict.is_own_failure()))
-}
-
-/// Says what the last lines of a replay are for, after an empty line.
-fn introduce_last_lines(found: &Claim) -> String {
-    let mut text = "\nThe last lines repeat this for scripts: first the result in the recording, then that of the \
-        replay. Times there are in seconds, and the seed is the number of the run."
-        .to_owned();
-    if let Claim::Violated(Property::Exclusion | Property::Agreement | Property::Durable) = found {
-        text += " sanlock counts the owners of a lease as version 1, 2, 3 and so on.";
-    }
-    text + "\n"
-}
-
-/// Explains the words of the lines `expected:` and `found:`, in sentences that each begin with a blank.
-fn legend(recorded: &Claim, found: &Claim) -> String {
-    let mut text = match *found {
-        Claim::Violated(property) => format!(" The run breaks {}.", rule_in_words(property)),
-        Claim::Holds => " Below, \"holds\" means that no failure was found.".to_owned(),
-        Claim::Asserted => String::new(),
-    };
-    if let Claim::Violated(property) = *recorded
-        && recorded != found
-    {
-        text += &format!(" The recorded run broke {}.", rule_in_words(property));
-    }
-    text
 }
 
 /// Says that a trace cannot be judged, and returns the exit status.

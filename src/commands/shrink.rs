@@ -13,8 +13,7 @@ use crate::traces;
 use clap::Args;
 use lease_core::printable::{quoted, shown};
 use reports::account::Account;
-use reports::outcome::rule_in_words;
-use scenarios::{Claim, Line, Replay, Shrunk, Trace, shrink};
+use scenarios::{Line, Replay, Shrunk, Trace, shrink};
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -68,7 +67,14 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let account = Account::of_run(&small, &interrupt::may_go_on).map_err(Misuse::new)?;
     let opening = described::engine_of(&small) + &describe_shrinking(&trace, &small, &shrunk);
     described::print(&account, &opening, &small.story, arguments.detail, screen)?;
-    screen.prose(&(account.faults_line() + &verdict_lines(&small)))?;
+    screen.prose(&(account.ballot_line() + &account.faults_line()))?;
+    screen.prose(&format!(
+        "{} ({}), seed {}: {}\n",
+        shown(&small.scenario.name),
+        small.profile,
+        small.seed,
+        small.verdict
+    ))?;
     if arguments.detail.verbose {
         screen.prose(&figures(&trace, &small, &shrunk))?;
     }
@@ -104,16 +110,6 @@ fn describe_shrinking(old: &Trace, small: &Trace, shrunk: &Shrunk) -> String {
     text + "\n"
 }
 
-/// Says which rule the shrunk trace breaks, in words and as its verdict.
-fn verdict_lines(small: &Trace) -> String {
-    let mut text = String::new();
-    if let Claim::Violated(property) = small.verdict {
-        text += &format!("The shorter run still breaks {}. ", rule_in_words(property));
-    }
-    text += "The seed is the number of the run from which it was cut.\n";
-    text + &format!("{} ({}), seed {}: {}\n", shown(&small.scenario.name), small.profile, small.seed, small.verdict)
-}
-
 /// Returns the figures of `--verbose`, one on each line.
 fn figures(old: &Trace, small: &Trace, shrunk: &Shrunk) -> String {
     let mut text = format!("steps: {} -> {}\n", shrunk.actions_before, small.actions);
@@ -128,7 +124,7 @@ fn next_commands(path: &Path, programs: &str) -> String {
     let replay = format!("leaselab replay {}{programs}", quoted(&path));
     let mut text = format!("Trace: {} (the shorter recording)\n", shown(&path));
     text += &format!("For a page with the cause and what helps: leaselab report {}{programs}\n", quoted(&path));
-    text += &format!("For a test that fails until the bug is fixed: {replay} --expect holds\nAgain: {replay}\n");
+    text += &format!("To use it as a regression test: {replay} --expect holds\nAgain: {replay}\n");
     text
 }
 

@@ -34,6 +34,9 @@ pub(crate) fn print_advice(
 ) -> Result<(), Misuse> {
     let scenario = &run.head().scenario;
     let Some(remedies) = searched else {
+        if let Some(ballot) = &account.ballot {
+            paragraph(WHY, &ballot.flaw, screen)?;
+        }
         let advice = general_advice(run.head(), account, false);
         if advice.is_empty()
             && let Some(text) = without_search(scenario, account)
@@ -46,11 +49,18 @@ pub(crate) fn print_advice(
     let (mut fixes, own): (Vec<_>, Vec<_>) =
         remedies.helpful.iter().partition(|remedy| remedies.is_for_developers(remedy));
     let mut why = remedies.why(scenario);
+    // The text of a weak point that was proved to be the cause says how the ballot has failed.
+    if let Some(ballot) =
+        account.ballot.as_ref().filter(|_| remedies.cause.is_none() || remedies.weak_points().is_empty())
+    {
+        why = format!("{} {why}", ballot.flaw);
+    }
     if remedies.cause.is_none() && remedies.weak_points().is_empty() {
         fixes.clear();
         why.extend(
             longer
                 .filter(|_| account.broken_assumption.is_none())
+                .filter(|_| account.lease_wait.as_ref().is_none_or(|wait| !wait.exceeds_limit))
                 .map(|command| format!("\nTo look longer for the cause: {command}")),
         );
     }
@@ -68,7 +78,7 @@ pub(crate) fn print_advice(
     print_untested(&advice, own.is_empty(), screen)?;
     for fix in fixes {
         // Without a cause, the text itself says which fixes were tested.
-        let text = if remedies.cause.is_some() { with_evidence(fix) } else { fix.text.clone() };
+        let text = if detail.verbose && remedies.cause.is_some() { with_evidence(fix) } else { fix.text.clone() };
         paragraph(&fix.title, &text, screen)?;
     }
     if detail.verbose && !remedies.weak_points().is_empty() {
@@ -98,7 +108,7 @@ fn without_search(scenario: &Scenario, account: &Account) -> Option<&'static str
     }
     match account.verdict {
         Verdict::Violated(_) if !is_worth_runs(scenario, account) => {
-            Some("To look for the cause and for what prevents it, let `--report FILE` write a page about this run.")
+            Some("Add `--report FILE` for a page that looks for the cause and a cure.")
         }
         Verdict::Holds if account.finding.severity == Severity::Warning && !account.downtimes.is_empty() => {
             Some("If you cannot accept this downtime, `leaselab what-if` shows whether other settings shorten it.")

@@ -45,7 +45,7 @@ fn commands_and_options_are_in_groups() {
         headings.map(|line| line.split([' ', ':']).next().unwrap_or(line).to_owned()).collect::<Vec<_>>().join(" ")
     };
     let (all, simulate) = (stdout(&leaselab("help")), stdout(&leaselab("simulate --help")));
-    assert_eq!(headings(&all), "Commands ".repeat(6) + "Options Examples");
+    assert_eq!(headings(&all), "Commands ".repeat(5) + "Options Examples");
     assert!(all.find("\n  check ") < all.find("\n  merge "), "{all}");
     assert_eq!(headings(&simulate), "Arguments Options Search Limits Output Files The Rare Root For Examples");
     assert!(simulate.contains("B is excluded") && simulate.contains("\n  leaselab simulate "), "{simulate}");
@@ -68,15 +68,15 @@ fn the_first_screen_fits_a_terminal_and_its_commands_work() {
     assert!(text.contains("Paxos") && text.contains("stateright") && !text.contains("mutants"), "{text}");
     let indented = text.lines().filter_map(|line| line.strip_prefix("  "));
     let (uses, commands): (Vec<_>, Vec<_>) = indented.partition(|line| line.starts_with("leaselab "));
-    assert_eq!(uses.len(), 4, "{text}");
+    assert_eq!(uses.len(), 3, "{text}");
+    let places = ["The harness:", "  check ", "for operators:", " import ", "Work on sanlock:"].map(|it| text.find(it));
+    assert!(places[0].is_some() && places.is_sorted(), "{text}");
     // The test of README's commands runs a new scenario through the gate, too.
     for call in uses.into_iter().filter(|call| is_deep() || !call.contains("leaselab gate ")) {
         let done = shell(&folder, call);
         assert!(done.status.success(), "{call}:\n{}{}", stdout(&done), stderr(&done));
     }
-    for command in
-        commands.iter().filter_map(|line| line.split(' ').next()).chain(["replay", "shrink", "report", "what-if"])
-    {
+    for command in commands.iter().filter_map(|line| line.split(' ').next()).chain(["report"]) {
         let options =
             |help: &str| help.lines().filter(|it| it.starts_with("  -") || it.starts_with("      --")).count();
         let [short, long] = ["-h", "--help"].map(|flag| stdout(&leaselab(&[command, flag])));

@@ -36,6 +36,13 @@ fn a_fault_without_effect_gets_its_reason_and_set_mends_that() {
 }
 
 #[test]
+fn a_ghost_write_asks_for_the_crash_that_it_needs() {
+    let folder = folder("ghost-without-crash");
+    std::fs::write(folder.join("my.toml"), "[faults]\nghost-lands = { one_in = 2 }\n").unwrap();
+    assert_has(&run(&folder, "simulate my.toml --profile hardened --seeds 5", 3), &["Add power-loss"]);
+}
+
+#[test]
 fn an_event_makes_the_storage_slow_for_a_while() {
     let folder = desk("slow-period");
     let slow_ios = |old: &str, new: &str, status| {

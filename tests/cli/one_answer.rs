@@ -258,7 +258,7 @@ fn a_pass_is_stated_once_and_says_whether_a_holder_was_hit() {
     let early =
         answer("[[event]]\nat = \"21s\"\nhost = \"A\"\ndo = \"cut\"\nlasts = \"1s\"\n[cluster]\nstarts = \"10s\"\n");
     assert!(early.contains("No fault hit a host that held a lease in any of 12 runs"), "{early}");
-    assert!(early.contains("fewer than 1 in 4 runs would have one"), "{early}");
+    assert!(early.contains("fewer than 1 in 4 further runs would fail"), "{early}");
     assert!(early.starts_with("No rule was broken") && !early.contains("no violation") && !early.contains("verdicts"));
     let aimed = answer(
         "[[event]]\nafter = \"grant\"\nat = \"1s\"\ndo = \"cut\"\nlasts = \"1s\"\n[workload]\nhold = \"9s\"\nzero_hold_one_in = 0\n",

@@ -296,7 +296,7 @@ fn the_explorer_has_the_whole_overlap_of_its_page_also_for_a_shrunk_trace() {
     {
         let (_, page) = run(&folder, &format!("{command} page.html"));
         assert!(page.contains("One owner was left."), "{page}");
-        assert_eq!(page.contains("leaselab simulated the time after that"), is_shrunk, "{page}");
+        assert_eq!(page.contains("leaselab simulated the rest"), is_shrunk, "{page}");
         let data = explorer_data(&folder);
         let recording = &data["recordings"][0];
         let [from, to] = [0, 1].map(|end| recording["conflicts"][0][end].as_u64().expect("it has a conflict"));

@@ -10,7 +10,7 @@ const LATE_WRITE: &str =
 fn answer_page_and_json_have_the_rules_the_bounds_and_what_is_left_out() {
     let folder = &folder("proofs-all-forms");
     std::fs::write(folder.join("own.toml"), LATE_WRITE).expect("it can be written");
-    let output = leaselab_in(folder, "check own.toml --report page.html --json results.json");
+    let output = leaselab_in(folder, "check own.toml -v --report page.html --json results.json");
     assert_eq!(output.status.code(), Some(0), "{}", transcript(&output));
     let (answer, page) = (unwrapped(&stdout(&output)), read(&folder.join("page.html")));
     for words in [
@@ -20,7 +20,7 @@ fn answer_page_and_json_have_the_rules_the_bounds_and_what_is_left_out() {
         "2 hosts ask for one lease, once each. They choose its owner by Disk Paxos",
         "a write that times out, and lands later or never (once)",
         "The search leaves out clocks, renewals and watchdogs",
-        "sanlock 3.8.5 breaks rule 2 in the same cluster",
+        "sanlock 3.8.5 breaks a rule here (ballot broken)",
     ] {
         assert!(answer.contains(words), "{words} in {answer}");
         assert!(page.contains(words), "{words} on the page");
@@ -29,6 +29,14 @@ fn answer_page_and_json_have_the_rules_the_bounds_and_what_is_left_out() {
     let search = &json(&folder.join("results.json"))["searches"][0];
     assert_eq!(search["rules"], serde_json::json!(["I-EX", "I-AGREE", "I-DUR"]));
     assert!(search["left_out"].as_array().is_some_and(|all| all.contains(&"crashes".into())), "{search}");
+}
+
+#[test]
+fn one_derived_world_does_not_speak_for_its_file() {
+    let folder = &folder("proofs-one-world");
+    std::fs::write(folder.join("own.toml"), "[cluster]\nhosts = 2\n").expect("it can be written");
+    let results = stdout(&leaselab_in(folder, "check own.toml --json -"));
+    assert!(results.contains("3.8.5 is not decided, because it was searched only in part"), "{results}");
 }
 
 #[test]

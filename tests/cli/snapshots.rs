@@ -23,8 +23,7 @@ fn simulate_explains_two_owners() {
             status 0
             Two hosts owned the same lease for 77 seconds.
             This is a simulation of sanlock 3.8.5 (sanlock_3_8_5).
-            From 5:22 to 6:39, host A and host C both used lease R1. A lease exists to
-            prevent exactly this: both could write to the disk that it guards.
+            From 5:22 to 6:39, host A and host C both used lease R1.
 
               1. 4:02  Host A was given lease R1.
               2. 4:40  sanlock was killed on host A. The programs there kept running.
@@ -43,20 +42,14 @@ fn simulate_explains_two_owners() {
             What to do. Before sanlock starts again on a host, end every program there that
             uses a lease, or reboot the host. This advice was not tested on this run.
 
-            What sanlock would have to change. It would have to wait after a restart until
-            its old leases have expired, unless the whole host has rebooted. With this
-            change, the simulated run no longer fails.
+            The fix for sanlock. It would have to wait after a restart until its old leases
+            have expired, unless the whole host has rebooted.
 
             The real sanlock 3.8.5, 3.9.5 and 5.1.1 failed in the same way, on a simulated
-            disk. It was also seen on emulated hosts that run the real programs. It can only
-            happen if sanlock is newer than 3.8.5, or has a fixed name (our_host_name in
-            sanlock.conf).
-            To try it with a real sanlock on this computer:
-            leaselab confirm daemon-crash --property I-EX
+            disk. It was also seen on emulated hosts that run the real programs.
+            To try the sanlock installed here: leaselab confirm daemon-crash --property I-EX
 
-            This breaks the rule that each lease has only one owner (I-EX). The scenario is
-            meant to show such a failure, so it counts as expected. The seed is the number
-            that repeats the run.
+            The scenario lists such a failure under [expect], so it counts as exit status 0.
             daemon-crash (sanlock_3_8_5), seed 0: I-EX is violated, as expected
             Faults that took effect in this run: 1 kill-daemon.
             Again: leaselab simulate daemon-crash --profile sanlock_3_8_5 --seed 0
@@ -84,18 +77,13 @@ fn simulate_explains_two_copies_of_a_machine() {
               5. 2:37  The old copy of db on host A wrote to its disk, although db had
                        started on host C.
 
-            The manager is the program that watches the hosts and starts their VMs, such as
-            oVirt's engine.
-
             Why it happened. The VM runs without a lease, so nothing keeps a second host
             from starting it.
 
             What to do. Give the VM a lease. A second copy then cannot start while the first
             one holds it. With this change, the simulated run no longer fails.
 
-            This breaks the rule that only one copy of a VM writes to its disk (I-ONE). The
-            scenario is meant to show such a failure, so it counts as expected. The seed is
-            the number that repeats the run.
+            The scenario lists such a failure under [expect], so it counts as exit status 0.
             vm-false-confirmation (without_leases), seed 92: I-ONE is violated, as expected
             Faults that took effect in this run: 1 confirm-rebooted, 1 cut-link.
             Again: leaselab simulate vm-false-confirmation --profile without_leases --seed 92
@@ -124,11 +112,8 @@ fn simulate_explains_a_failover() {
             What to do. If you cannot accept this downtime, `leaselab what-if` shows whether
             other settings shorten it.
 
-            sanlock stops the users of a lease on purpose when their host must give it up,
-            as after a long loss of storage. Otherwise another host could not take over
-            safely. The scenario allows this harm, so it is no failure. If you can accept
-            it, too, it needs no action.
-
+            sanlock kills to prevent a split brain, so that fails a run only if you forbid
+            it: set never = ["kill"] or max_downtime under [expect] in the scenario.
             Faults that took effect in this run: 1 cut.
             A fault hit a host that ran a VM or held a lease in this run.
             Again: leaselab simulate vm-storage-loss --profile hardened --seed 1
@@ -146,15 +131,8 @@ fn simulate_sums_up_seeds_that_hold() {
             This is a simulation of a repaired sanlock that only leaselab has (hardened).
             sanlock 3.8.5 does worse here: a host can report a wrong state of another.
             The median downtime was 147 s. 2 leases were still down when the run ended.
-            The numbers cover all runs together. In a split brain, two hosts own one lease
-            or write to one disk.
-
-            Downtime includes the time spent waiting for the storage, or for another host to
-            take over. The scenario allows this harm, so it is no failure. If you can accept
-            it, too, it needs no action.
-
-            More runs could still find a failure. With 95 % confidence, fewer than 1 in 6
-            runs would have one.
+            Downtime fails a run only above the max_downtime that you set under [expect].
+            With 95 % confidence, fewer than 1 in 6 further runs would fail.
             Faults that took effect in 20 runs: 16 power-loss.
             A fault hit a host that held a lease in 15 of 20 runs.
             To see how sanlock 3.8.5 fails:
@@ -174,7 +152,6 @@ fn simulate_sums_up_several_scenarios() {
             Not decided: an expected violation did not show in 5 runs.
             3 leases were down for up to 160 s. The median downtime was 137 s. 1 lease was
             still down when the run ended.
-            I-STATUS is the rule that sanlock reports the status of other hosts correctly.
             power-loss (sanlock_3_8_5): expected violated I-STATUS, found no violation in 5
             seeds: too few to say how rare one would be
             Faults that took effect in 5 runs: 3 power-loss.
@@ -193,16 +170,12 @@ fn simulate_sums_up_several_scenarios() {
                        then.
               5. 6:45  Host A stopped using lease R1.
 
-            What to do. To look for the cause and for what prevents it, let `--report FILE`
-            write a page about this run.
+            What to do. Add `--report FILE` for a page that looks for the cause and a cure.
 
             The real sanlock 3.8.5 failed in the same way, on a simulated disk.
-            To try it with a real sanlock on this computer:
-            leaselab confirm no-watchdog --property I-WD
+            To try the sanlock installed here: leaselab confirm no-watchdog --property I-WD
 
-            This breaks the rule that a host stops using its leases before others may take
-            them (I-WD). The scenario is meant to show such a failure, so it counts as
-            expected. The seed is the number that repeats the run.
+            The scenario lists such a failure under [expect], so it counts as exit status 0.
             no-watchdog (sanlock_3_8_5), seed 0: I-WD is violated, as expected
             Faults that took effect in this run: 1 cut, 1 ignore-term, 1 slow-death.
             Again: leaselab simulate no-watchdog --profile sanlock_3_8_5 --seed 0
@@ -220,19 +193,13 @@ fn simulate_sums_up_several_scenarios() {
               6. 4:41  Host B asked for lease R1.
               7. 4:41  Host B refused lease R1 for a reason that was not true.
 
-            A host joins when its sanlock signs in on the shared disk, which it must do
-            before it can get leases. Its host id is its number there.
-
-            What to do. To look for the cause and for what prevents it, let `--report FILE`
-            write a page about this run.
+            What to do. Add `--report FILE` for a page that looks for the cause and a cure.
 
             The real sanlock 3.8.5 failed in the same way, on a simulated disk.
-            To try it with a real sanlock on this computer:
+            To try the sanlock installed here:
             leaselab confirm mixed-io-timeouts --property I-ANS
 
-            This breaks the rule that sanlock's answers are true (I-ANS). The scenario is
-            meant to show such a failure, so it counts as expected. The seed is the number
-            that repeats the run.
+            The scenario lists such a failure under [expect], so it counts as exit status 0.
             mixed-io-timeouts (sanlock_3_8_5), seed 1: I-ANS is violated, as expected
             Faults that took effect in this run: 3 cut, 1 power-loss.
             Again: leaselab simulate mixed-io-timeouts --profile sanlock_3_8_5 --seed 1
@@ -249,34 +216,19 @@ fn check_counts_the_states_of_a_world_that_holds() {
             status 0
             No rule is broken in any of 28,868 states.
             This is a simulation of a repaired sanlock that only leaselab has (hardened).
-
-            The model checker stateright has tried every possible order of events in a small
-            cluster. A state is one situation that the cluster can reach. Here, 2 hosts ask
-            for one lease, any number of times. They choose its owner by Disk Paxos, a vote
-            on the shared disk. Their reads and writes may finish in any order.
-
-            That proves these rules for this cluster:
-              1.  Two hosts never hold the lease at once, unless both share it on purpose.
-              2.  sanlock numbers the grants of a lease, and never gives out one number
-                  twice.
-              3.  When a host gets the lease, the disk names that host as its owner.
-
+            The model checker stateright has tried every possible order of events. Here, 2
+            hosts ask for one lease, any number of times. They choose its owner by Disk
+            Paxos.
+            That proves these rules for this cluster: I-EX, I-AGREE, I-DUR.
             Not tested. The search leaves out clocks, renewals and watchdogs (each host is
             told who is alive); crashes; leases that hosts share on purpose; a third host; a
-            second program on a host; a read that times out; a write that times out, and
-            lands later or never; a write that lands, and then times out; an I/O that fails
-            without an effect; a write that lands, and then fails; an I/O that transfers too
-            few bytes; a read that sees its sectors at different moments, in any order; a
-            torn write, which keeps each 512 bytes whole; a write that lands while its host
-            is down.
-
-            The proof is about sanlock with leaselab's fixes, and not about one that you can
-            install.
-            The simulated sanlock 3.8.5 breaks rule 2 in the same cluster. To see how:
+            second program on a host; 9 faults of I/O that --verbose lists, such as a read
+            that times out.
+            The proof is not about a sanlock that you can install.
+            The simulated sanlock 3.8.5 breaks a rule here (ballot broken):
               leaselab check check-ballots-2 --profile sanlock_3_8_5
-            The simulated sanlock 5.1.1 breaks rule 2 in the same cluster. To see how:
+            The simulated sanlock 5.1.1 breaks a rule here (ballot broken):
               leaselab check check-ballots-2 --profile sanlock_5_1
-
             check-ballots-2 (hardened): complete: no violation in any of 28868 states
         "#]],
     );
@@ -291,49 +243,34 @@ fn check_explains_a_violation() {
             Two ballots chose different owners for lease R1.
             This is a simulation of a repaired sanlock that only leaselab has (hardened).
             At 3:18, version 1 of lease R1 had two winners: host A before it rejoined, and
-            host A after that. Each version of a lease must be given out once, and to one
-            host. Otherwise nothing keeps two hosts from owning the lease at the same time.
-            The hosts choose each new owner of a lease by a ballot on the shared disk (Disk
-            Paxos), and count the owners as version 1, 2, 3 and so on. Each host writes its
-            vote into a sector of its own. If it finds a vote for the same version, it must
-            vote alike. It then writes the winner into the lease's owner record. Here a vote
-            was erased, so version 1 got two winners: host A before it rejoined, and host A
-            after that.
+            host A after that. Two hosts could then own the lease at once.
 
               1. 1:50  Host A voted for itself (as it was before it rejoined) as the owner
-                       of version 1, and won its ballot. It sent the result to the owner
-                       record, but that write was delayed.
+                       of version 1, and won. It sent the result to the owner record, but
+                       that write was delayed.
               2. 1:50  Host A lost power.
               3. 2:10  Host A joined again with host id 1.
               4. 3:18  Host A began another ballot, and erased its vote for itself (as it
                        was before it rejoined). Disk Paxos demands that a host keeps its
                        vote.
-              5. 3:18  Host A voted for itself as the owner of version 1, and won its
-                       ballot. It had found no other vote on the disk.
+              5. 3:18  Host A voted for itself as the owner of version 1, and won. It had
+                       found no other vote on the disk.
               6. 3:18  Version 1 of lease R1 had two winners: host A before it rejoined, and
                        host A after that.
 
-            A host joins when its sanlock signs in on the shared disk, which it must do
-            before it can get leases. Its host id is its number there.
-
-            This breaks the rule that hosts choose each new owner of a lease correctly, and
-            only once (I-AGREE).
+            Why it happened. A vote was erased, so version 1 got two winners: host A before
+            it rejoined, and host A after that.
             check-ballots-2-crashes (hardened): I-AGREE is violated, but no violation was
             expected
             Again: leaselab check check-ballots-2-crashes --profile hardened --without own_vote
 
-            Of leaselab's fixes to sanlock, this search has switched off own_vote. `leaselab
-            explain NAME` says what a fix does.
-            The model checker stateright has found this by trying the possible orders of
-            events in a small cluster.
-            This search has no clock, so only the order of the events above counts, and not
-            their times.
+            Of leaselab's fixes to sanlock, this search has switched off own_vote.
+            The model checker stateright has found this in a small cluster.
+            This search has no clock, so only the order of the steps counts.
 
             What to do. Where a fix is off, the simulated sanlock acts as sanlock 3.8.5
             does. Search again with all fixes, to see whether they prevent this.
-            To get a page for a browser, on which leaselab looks for the cause and for what
-            helps:
-              leaselab check check-ballots-2-crashes --profile hardened --without own_vote --report violation.html
+            Add `--report FILE` for a page that looks for the cause and a cure.
         "#]],
     );
 }
@@ -348,21 +285,20 @@ fn tune_recommends_from_an_assumption() {
             Set io_timeout to 13 seconds.
             io_timeout 13 is the shortest with which a host loses its leases at most 0.1
             times per year, if outages are as assumed. The price is a slower failover: a
-            lease of a dead host is free after about 165 s instead of 141 s. io_timeout is
-            how long sanlock waits for one I/O.
+            lease of a dead host is free after about 165 s instead of 141 s.
 
             You expect 12 outages per host and year (lognormal, median 8 s, spread 1).
 
             What to do. While hosts have different io_timeouts, two can own one lease. So
             first shut down the VMs and all else that uses the leases, and stop the
-            lockspace (the shared area of leases) on all hosts. Then follow the line for
-            your product on each host:
+            lockspace (the shared area of leases) on all hosts. Then, on each host:
             * For oVirt, set `io_timeout = 13` under [sanlock] in
               /etc/vdsm/vdsm.conf.d/zz-io_timeout.conf.
             * For LVM and Incus, start lvmlockd with `--sanlock-timeout 13`.
             * For libvirt with auto_disk_leases, set `io_timeout = 13` in
               /etc/libvirt/qemu-sanlock.conf.
-            * For a <lease> of libvirt, join with `sanlock client add_lockspace -o 13`.
+            * For a <lease> of libvirt, change the script or unit that joins at boot to
+              `sanlock client add_lockspace -o 13`.
             How long I/O waits for the storage must fit the io_timeout:
             * For NFS, mount with `soft,timeo=130,retrans=7`. In oVirt, set Timeout 130 in
               each domain's Custom Connection Parameters, and set Retransmissions 7 in the
@@ -395,8 +331,7 @@ fn tune_recommends_from_logs() {
             Consider io_timeout 25, judging by 2 outages in 8.4 minutes.
             io_timeout 25 would have survived all that was seen (the longest outage lasted
             123 to 143 s, on 17 Dec 2026). The price is a slower failover: a lease of a dead
-            host is free after about 261 s instead of 141 s. io_timeout is how long sanlock
-            waits for one I/O.
+            host is free after about 261 s instead of 141 s.
 
             tune found 2 outages in 8.4 minutes of logs from 2 hosts:
               17 Dec 2026 15:23:03  The storage of node1 was away for 18 to 39 s
@@ -411,14 +346,14 @@ fn tune_recommends_from_logs() {
 
             What to do. While hosts have different io_timeouts, two can own one lease. So
             first shut down the VMs and all else that uses the leases, and stop the
-            lockspace (the shared area of leases) on all hosts. Then follow the line for
-            your product on each host:
+            lockspace (the shared area of leases) on all hosts. Then, on each host:
             * For oVirt, set `io_timeout = 25` under [sanlock] in
               /etc/vdsm/vdsm.conf.d/zz-io_timeout.conf.
             * For LVM and Incus, start lvmlockd with `--sanlock-timeout 25`.
             * For libvirt with auto_disk_leases, set `io_timeout = 25` in
               /etc/libvirt/qemu-sanlock.conf.
-            * For a <lease> of libvirt, join with `sanlock client add_lockspace -o 25`.
+            * For a <lease> of libvirt, change the script or unit that joins at boot to
+              `sanlock client add_lockspace -o 25`.
             How long I/O waits for the storage must fit the io_timeout:
             * For NFS, mount with `soft,timeo=250,retrans=6`. In oVirt, set Timeout 250 in
               each domain's Custom Connection Parameters, and set Retransmissions 6 in the
@@ -453,10 +388,8 @@ fn what_if_compares_two_timeouts() {
             With each setting, 20 VMs were killed in 20 runs.
             io_timeout=10 has the shortest downtime.
 
-            The simulated outage of the storage lasts 300 s. Each setting got 20 runs of the
-            scenario vm-storage-loss, simulated with sanlock 3.8.5. Each run moves the
-            outage to a new moment, since its timing matters. io_timeout is how long sanlock
-            waits for one I/O. Downtime includes the wait for the storage.
+            The outage lasts 300 s. Each setting got 20 runs of vm-storage-loss with sanlock
+            3.8.5. Each run moves the outage to a new moment.
 
                                    io_timeout=10  io_timeout=20
                                    ^ least bad
@@ -465,7 +398,6 @@ fn what_if_compares_two_timeouts() {
             Median downtime        143 s          305 s
 
             No run had a reset of a host or two owners of a lease.
-            Faults that took effect in 40 runs: 40 cut.
 
             What to do. Consider io_timeout 51. It is the shortest that survives an outage
             of 300 s, whenever that begins. The price is a slower failover: a lease of a
@@ -480,7 +412,6 @@ fn what_if_compares_two_timeouts() {
             not have this bug.
 
             Not tested. The runs cover only this scenario, and not your real hosts.
-            --verbose shows how certain each figure is.
         "#]],
     );
 }

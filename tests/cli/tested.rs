@@ -184,7 +184,7 @@ fn a_fault_that_tests_nothing_gets_a_warning_although_another_hits() {
     assert!(run(&honest, "simulate my.toml --seeds 2", 0).contains("still lasted at the end"));
     let text = format!("{DB}[[event]]\nat = \"100s\"\ndo = \"cut\"\nlasts = \"5s\"\n[expect]\nnever = [\"kill\"]\n");
     let answer = run(&desk("whole", &text), "gate my.toml --quick", 0);
-    assert!(!answer.contains("tested") && answer.contains("fewer than 1 in 13 runs"), "{answer}");
+    assert!(!answer.contains("tested") && answer.contains("fewer than 1 in 13 further runs"), "{answer}");
 }
 
 #[test]

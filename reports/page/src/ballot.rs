@@ -5,6 +5,16 @@ use reports::account::{Account, BallotPicture, PictureCell};
 use text::html;
 use text::html::{Html, section};
 
+/// What a reader must know of Disk Paxos to follow the picture. A page goes to people who have not read the manual.
+const HOW_IT_WORKS: &str = "The hosts choose each new owner of a lease by a ballot on the shared disk (Disk Paxos), \
+    and count the owners as version 1, 2, 3 and so on. Each host writes its vote into a sector of its own. If it finds \
+    a vote for the same version, it must vote alike. It then writes the winner into the lease's owner record.";
+
+/// Returns the paragraph that says what has gone wrong in a ballot, and how one works.
+pub(crate) fn paragraph(picture: &BallotPicture) -> String {
+    format!("{} {HOW_IT_WORKS}", picture.flaw)
+}
+
 /// Returns the picture as a section of the page, with its title and key.
 pub(crate) fn picture(account: &Account, picture: &BallotPicture) -> Html {
     let titles = picture.columns.iter().map(|title| html!("<b role=columnheader>{}</b>", title)).collect::<Html>();

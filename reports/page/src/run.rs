@@ -89,7 +89,8 @@ impl RunPage<'_> {
         let cause =
             html!("{}{}", steps_list(self.account), if self.account.is_incident { Html::default() } else { setting });
         let cause_and_remedies = html!("<div class=two>{}{}</div>\n", section(why, cause), self.remedy_sections());
-        let lead = finding.lead.iter().map(|text| html!("<p class=lead>{}</p>\n", text));
+        let of_ballot = self.account.ballot.as_ref().map(crate::ballot::paragraph);
+        let lead = finding.lead.iter().chain(&of_ballot).map(|text| html!("<p class=lead>{}</p>\n", text));
         let (first_picture, second_picture) = match &self.account.ballot {
             Some(ballot) => (crate::ballot::picture(self.account, ballot), timeline.section()),
             None => (timeline.section(), Html::default()),
@@ -256,7 +257,7 @@ impl RunPage<'_> {
     fn reproduction_section(&self) -> Html {
         let scenario = &self.head.scenario;
         let source = scenario.text.lines().map(|line| html!("{}\n", shown(&line.replace('\t', " ")))).collect::<Html>();
-        let confirmation = reports::confirmed::of_run(self.head).map(|(text, check)| {
+        let confirmation = reports::confirmed::of_run(self.head, &[]).map(|(text, check)| {
             html!("<p>{} To try it with a real sanlock on your computer:</p>{}", text, command(&check))
         });
         let evidence = reports::confirmed::details(self.head).map(|text| html!("<p>{}</p>", text));

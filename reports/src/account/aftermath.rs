@@ -68,17 +68,13 @@ pub(super) fn origin_sentence(origin: Origin, case: &Case<'_>) -> Option<String>
 
 /// Says that leaselab has chosen the aftermath of a run that ends at the time `end`.
 pub(super) fn added_sentences(origin: Origin, case: &Case<'_>, end: &str) -> String {
-    let added = "To see how long the failure can last, leaselab simulated the time after that, with no new fault and \
-        no repair.";
+    let added = "leaselab simulated the rest, with no new fault and no repair.";
     // A run that was transferred to another daemon follows no seed, even if its trace does. Any run of a real sanlock
     // may be such a run.
     if origin != Origin::Recorded || case.scenario.external.is_some() {
         return format!("The repeated requests and faults end at {end}. {added}");
     }
-    format!(
-        "This recording was shortened or edited, so its times can differ from those of the whole run. It ends at \
-         {end}. {added}"
-    )
+    format!("This recording was shortened or edited, and ends at {end}. {added}")
 }
 
 /// Returns the actions that follow the violation of a replayed run up to `until`: the same that its account describes.

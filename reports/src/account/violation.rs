@@ -233,7 +233,7 @@ impl Draft<'_> {
             (self.finding.headline, self.harm) = (wrong.headline, wrong.harm);
         }
         let Draft { mut finding, record, first, moment, end, lead, harm, causes: chosen, .. } = self;
-        finding.lead.splice(..0, [format!("{lead} {harm}").trim_end().to_owned(), failure.paragraph()]);
+        finding.lead.insert(0, format!("{lead} {harm}").trim_end().to_owned());
         let (at, steps) = (moment.at, failure.steps(&record.facts));
         if failure.spans_a_rejoin() {
             let is_rejoin = |fact: &&Fact| fact.kind == Kind::Rejoined && fact.host == moment.host && fact.at <= at;
@@ -304,6 +304,9 @@ impl Draft<'_> {
             self.period_words(self.at, overlap_end),
             self.subject_name
         );
+        if !self.is_incident {
+            self.harm = "";
+        }
         self.set_overlap(&overlap, "One owner was left.");
         self.finding.steps.extend(self.second_copy(second));
         let both_used =

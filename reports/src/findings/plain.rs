@@ -3,13 +3,17 @@
 use super::conditions::{Clients, Need};
 use super::table::{NO_WATCHDOG, SAME_NAME};
 use super::{Finding, RestsOn};
+use explain::weak_points::{Behaviour, WeakPoint};
 
 impl Finding {
     /// Returns the sentences that say which setups and programs can be affected. Empty: all can. The faults that the
-    /// finding needs are left out, because the steps of its run have them.
-    pub(crate) fn who_is_affected(&self) -> Vec<String> {
+    /// finding needs are left out, because the steps of its run have them. So are the conditions that the texts of
+    /// the `described` weak points have.
+    pub(crate) fn who_is_affected(&self, described: &[WeakPoint]) -> Vec<String> {
         let mut sentences = Vec::new();
-        let conditions = self.needs.iter().filter_map(|need| condition(*need)).collect::<Vec<_>>();
+        let knows_name = described.iter().any(|point| point.switch() == Some(Behaviour::Rejoin));
+        let needs = self.needs.iter().filter(|need| !(knows_name && **need == SAME_NAME));
+        let conditions = needs.filter_map(|need| condition(*need)).collect::<Vec<_>>();
         if !conditions.is_empty() {
             sentences.push(format!("It can only happen if {}.", conditions.join(", and if ").replace('`', "")));
         }
@@ -50,7 +54,7 @@ fn condition(need: Need) -> Option<&'static str> {
         Need::RareRenewals => {
             Some("sanlock's setting io_timeout is at least half the watchdog's timeout, so 30 s or more by default")
         }
-        Need::DuplicateHostId => Some("two hosts were given the same host id (their number in sanlock)"),
+        Need::DuplicateHostId => Some("two hosts were given the same host id"),
         Need::Override(_, clause) => Some(clause),
         NO_WATCHDOG => Some("sanlock runs without a watchdog"),
         SAME_NAME => Some("sanlock is newer than 3.8.5, or has a fixed name (our_host_name in sanlock.conf)"),

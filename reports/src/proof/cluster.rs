@@ -21,7 +21,7 @@ pub fn describe_cluster(scenario: &Scenario, check: &CheckPlan, setup: &Setup) -
     let subject = match &check.plan {
         Plan::Ballots(plan) => election(plan, &hosts, setup.lockspaces[0].format.is_caw()),
         Plan::HostIds(_) => format!(
-            "The cluster has {hosts}. A host joins it by taking a host id (a slot on the lease disk), which it then \
+            "The cluster has {hosts}. A host joins it by taking a host id, which it then \
              renews. {}",
             passing_of_time(check.tick)
         ),
@@ -65,9 +65,9 @@ fn election(plan: &BallotPlan, hosts: &str, is_compare_and_write: bool) -> Strin
     let method = if is_compare_and_write {
         "The disk decides who gets it, by the SCSI command compare-and-write."
     } else {
-        "They choose its owner by Disk Paxos, a vote on the shared disk."
+        "They choose its owner by Disk Paxos."
     };
-    format!("Here, {hosts} ask for one lease, {how_often}. {method} Their reads and writes may finish in any order.")
+    format!("Here, {hosts} ask for one lease, {how_often}. {method}")
 }
 
 /// Names the faults of a world of ballots as items of a list, with how often they may happen.

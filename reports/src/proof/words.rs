@@ -1,10 +1,9 @@
-//! Puts a [`Proof`] into words for a reader who knows neither model checking nor leaselab.
+//! Puts a [`Proof`] into words.
 
-use super::{Checker, OtherRelease, Proof};
-use crate::account::rule;
+use super::{Checker, Proof};
 use model::history::Property;
+use sim_disk::IoFault;
 use std::fmt::Write as _;
-use text::number::grouped;
 
 impl Proof {
     /// Names the checkers in one line, for the statistics of a search.
@@ -19,12 +18,13 @@ impl Proof {
             return derived.table() + &derived.warnings();
         }
         let checker = self.checker_as_subject();
-        format!("{checker} has found this by trying the possible orders of events in a small cluster.\n")
+        format!("{checker} has found this in a small cluster.\n")
     }
 
     /// Returns the paragraphs about a search without a violation: how it went, what it proves, and what it does not.
-    pub fn lines(&self) -> String {
-        [self.method(), self.rules_text(), self.untested_text(), self.releases_text()].concat()
+    /// `in_full`: whether to explain each rule, and to name each missing fault of an I/O.
+    pub fn lines(&self, in_full: bool) -> String {
+        [self.method(), self.rules_text(in_full), self.untested_text(in_full), self.releases_text()].concat()
     }
 
     fn checker_as_subject(&self) -> &'static str {
@@ -36,42 +36,47 @@ impl Proof {
 
     fn method(&self) -> String {
         if let Some(derived) = &self.derived {
-            return format!("{}The rest is about one of these worlds. {}\n\n", derived.table(), self.cluster);
+            return format!("{}The rest is about one of these worlds. {}\n", derived.table(), self.cluster);
         }
         let extent = match (self.is_proved, self.has_few_orders) {
             (true, false) => "every possible order",
             (true, true) => "a bounded set of orders",
             (false, _) => "many orders",
         };
-        format!(
-            "{} has tried {extent} of events in a small cluster. A state is one situation that the cluster can reach. \
-             {}\n\n",
-            self.checker_as_subject(),
-            self.cluster
-        )
+        format!("{} has tried {extent} of events. {}\n", self.checker_as_subject(), self.cluster)
     }
 
-    fn rules_text(&self) -> String {
+    fn rules_text(&self, in_full: bool) -> String {
         let properties = self.properties();
         if properties.is_empty() {
-            return "The search has looked only for internal errors of the lease code.\n\n".to_owned();
+            return "The search has looked only for internal errors of the lease code.\n".to_owned();
         }
-        let mut text = if self.is_proved && self.has_few_orders {
-            "These rules hold within that bound:\n".to_owned()
-        } else if self.is_proved {
-            "That proves these rules for this cluster:\n".to_owned()
-        } else {
-            "That is no proof. It has only found no case that breaks one of these rules:\n".to_owned()
+        let claim = match (self.is_proved, self.has_few_orders) {
+            (true, true) => "These rules hold within that bound",
+            (true, false) => "That proves these rules for this cluster",
+            (false, _) => "That is no proof. It has only found no case that breaks these rules",
         };
-        for (number, property) in (1..).zip(properties) {
-            let _ = writeln!(text, "  {number}.  {}", promise(property));
+        if !in_full {
+            return format!("{claim}: {}.\n", self.rules.join(", "));
         }
-        text + "\n"
+        let mut text = format!("{claim}:\n");
+        for property in properties {
+            let _ = writeln!(text, "  {property}:  {}", promise(property));
+        }
+        text
     }
 
-    fn untested_text(&self) -> String {
+    fn untested_text(&self, in_full: bool) -> String {
         let subject = if self.derived.is_some() { "That world" } else { "The search" };
-        let mut text = format!("Not tested. {subject} leaves out {}.\n", self.left_out.join("; "));
+        let (of_io, others): (Vec<&str>, Vec<&str>) =
+            self.left_out.iter().partition(|words| IoFault::ALL.iter().any(|fault| fault.words() == **words));
+        let left_out = match of_io[..] {
+            [first, _, _, ..] if !in_full => {
+                format!("{}; {} faults of I/O that --verbose lists, such as {first}", others.join("; "), of_io.len())
+            }
+            _ => self.left_out.join("; "),
+        };
+        let mut text = format!("Not tested. {subject} leaves out {left_out}.\n");
         for sentence in self.untested.iter().chain(&self.without_effect) {
             let _ = writeln!(text, "{sentence}");
         }
@@ -83,28 +88,17 @@ impl Proof {
         if self.releases.is_empty() {
             return String::new();
         }
-        let mut text =
-            "\nThe proof is about sanlock with leaselab's fixes, and not about one that you can install.\n".to_owned();
-        for OtherRelease { version, broken, command } in &self.releases {
-            let result = match broken {
-                Some(property) => format!("breaks {} in the same cluster. To see how", self.name_of(*property)),
-                None if self.derived.is_some() => "was not searched in all of these worlds. To do that".to_owned(),
-                None => format!(
-                    "was not proved, because its search stopped after {} states. To go on",
-                    grouped(OtherRelease::STATES)
-                ),
-            };
-            let _ = writeln!(text, "The simulated sanlock {version} {result}:\n  {command}");
+        let mut text = "The proof is not about a sanlock that you can install.\n".to_owned();
+        for release in &self.releases {
+            let _ = writeln!(
+                text,
+                "The simulated sanlock {} {}:\n  {}",
+                release.version,
+                release.result(),
+                release.command
+            );
         }
         text
-    }
-
-    /// Names a rule by its number in [`Proof::rules_text`].
-    fn name_of(&self, property: Property) -> String {
-        match self.properties().iter().position(|listed| *listed == property) {
-            Some(index) => format!("rule {}", index + 1),
-            None => format!("a rule ({})", rule(property).short),
-        }
     }
 }
 

@@ -54,7 +54,7 @@ use crate::forbidden::Forbidden;
 use crate::incident::{IncidentClock, LoggedOutage};
 use crate::known::KNOWN_BUGS;
 use crate::lvm::LvmPlan;
-use crate::nearest::nearest;
+use crate::nearest::{hint_for_guess, nearest};
 use crate::profile::ProfileName;
 use crate::random::Range;
 use crate::reader::{BadScenario, Located, MistakeKind, Names, Reader, Source, line_ends};
@@ -526,6 +526,7 @@ fn read_faults(
                 None => format!("latency, mix or a fault ({})", known.join(", ")),
             };
             let near = nearest(&name.value, known).map(|near| format!(" (did you mean {near:?}?)"));
+            let near = hint_for_guess(&name.value).map(str::to_owned).or(near);
             return Err(table.error(name.at, "", expected, format!("{:?}{}", name.value, near.unwrap_or_default())));
         };
         if fault.beyond() && !beyond {

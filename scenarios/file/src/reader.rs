@@ -13,7 +13,7 @@
 use crate::durations::{DURATION, DurationError, parse_duration};
 use crate::faults::current_name;
 use crate::language::{self, Kind, Row, Verb};
-use crate::nearest::nearest;
+use crate::nearest::{hint_for_guess, nearest};
 use crate::random::{Range, Signed};
 use crate::retries::{self, Retries};
 use std::cell::RefCell;
@@ -326,7 +326,10 @@ impl<'a> Reader<'a> {
                     let reader = Reader::new(self.source, format!("[{outer}.{key}]"), Some(path), span.start, table);
                     tables.push((Located { value: key, at: span.start }, reader));
                 }
-                other => return Err(self.error(span.start, &key, "a table", describe_value(&other))),
+                other => {
+                    let found = describe_value(&other) + hint_for_guess(&key).unwrap_or_default();
+                    return Err(self.error(span.start, &key, "a table", found));
+                }
             }
         }
         Ok(tables)
@@ -733,7 +736,8 @@ impl<'a> Reader<'a> {
         let Some((key, (span, _))) = self.rest.first_key_value() else { return Ok(()) };
         let expected = format!("one of the keys {}", self.asked.join(", "));
         let near = nearest(key, self.asked.iter().copied());
-        let near = near.map(|near| format!(" (did you mean {near}?)")).unwrap_or_default();
+        let near = near.map(|near| format!(" (did you mean {near}?)"));
+        let near = near.unwrap_or_default() + hint_for_guess(key).unwrap_or_default();
         Err(BadScenario {
             kind: MistakeKind::UnknownKey,
             ..self.error(span.start, key, expected, format!("an unknown key{near}"))

@@ -3,6 +3,7 @@
 //!
 //! The simulator tries to follow that path, which gives a trace.
 
+use crate::arguments::Detail;
 use crate::described;
 use crate::harness::check::FileSubject;
 use crate::harness::check::search::{Answer, Counterexample, PathForm};
@@ -24,15 +25,17 @@ use text::number::{counted, grouped};
 const FIRST_STEPS: usize = 8;
 const LAST_STEPS: usize = 30;
 
-const PURPOSE_OF_PAGE: &str = "To get a page for a browser, on which leaselab looks for the cause and for what helps";
-
 /// Returns the text that `check` always prints about a search. `again` is the command that repeats it.
-pub(super) fn brief_text(answer: &Answer, subject: &FileSubject<'_>, again: &str) -> String {
-    if answer.judged.property.is_some() { violation_text(answer, subject, again) } else { proof_text(answer, subject) }
+pub(super) fn brief_text(answer: &Answer, subject: &FileSubject<'_>, again: &str, detail: Detail) -> String {
+    if answer.judged.property.is_some() {
+        violation_text(answer, subject, again)
+    } else {
+        proof_text(answer, subject, detail)
+    }
 }
 
 /// Describes a search that has found no violation: what it proves, and what it does not.
-fn proof_text(answer: &Answer, subject: &FileSubject<'_>) -> String {
+fn proof_text(answer: &Answer, subject: &FileSubject<'_>, detail: Detail) -> String {
     let judged = &answer.judged;
     let mut text = format!("{}.\n", outcome::headline_about(judged, subject.only));
     if let Some(sentence) = outcome::never_happened(judged) {
@@ -40,14 +43,14 @@ fn proof_text(answer: &Answer, subject: &FileSubject<'_>) -> String {
     }
     text += &outcome::engine_line(subject.profile, None);
     text += &changes_text(subject);
-    let _ = write!(text, "\n{}", answer.proof.lines());
+    text += &answer.proof.lines(detail.verbose);
     if let Some(stuck) = &answer.stuck {
         let _ = write!(text, "\n{}", stuck_text(stuck));
     }
     if let Some(advice) = advice_without_violation(answer) {
-        let _ = writeln!(text, "\nWhat to do. {advice}");
+        let _ = writeln!(text, "What to do. {advice}");
     }
-    text + "\n" + &outcome::line(judged)
+    text + &outcome::line(judged)
 }
 
 /// Says how the engine differs from its profile. Empty: it does not.
@@ -66,14 +69,10 @@ fn changes_text(subject: &FileSubject<'_>) -> String {
 }
 
 fn switched_fixes(position: &str, names: &[String]) -> String {
-    format!(
-        "Of leaselab's fixes to sanlock, this search has switched {position} {}. `leaselab explain NAME` says what a \
-         fix does.\n",
-        names.join(", ")
-    )
+    format!("Of leaselab's fixes to sanlock, this search has switched {position} {}.\n", names.join(", "))
 }
 
-/// Says what to do after a search without a violation. `None`: the paragraphs before it have the next steps.
+/// Says what to do after a search without a violation. `None`: nothing, or the lines before it say that.
 fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
     let judged = &answer.judged;
     Some(match (&answer.stopped, judged.verdict) {
@@ -87,18 +86,13 @@ fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
         (Some(Stop::States), _) => "To search further, raise or remove `states` under [check] in the scenario file.",
         (Some(_), _) => "To search further, run it again with more time: no --budget, or a longer one.",
         (None, CampaignVerdict::Holds) if answer.proof.derived.is_some() => {
-            "These worlds have only a part of the file. `leaselab simulate` runs all of it."
+            "Also run `leaselab simulate`, which uses the whole file."
         }
         (None, CampaignVerdict::Holds) if judged.standing == Expectation::Expected => {
-            if !answer.proof.releases.is_empty() || answer.stuck.is_some() {
+            if !answer.proof.releases.is_empty() || answer.stuck.is_some() || judged.not_exercised.is_empty() {
                 return None;
             }
-            if judged.not_exercised.is_empty() {
-                "Nothing needs doing about this result."
-            } else {
-                "The proof does not cover a fault that never happened. Check what rules it out under [check] in the \
-                 file."
-            }
+            "The proof does not cover a fault that never happened. Check what rules it out under [check] in the file."
         }
         (None, CampaignVerdict::Holds) if judged.expected == CampaignVerdict::Violated => {
             "The scenario expects a broken rule. If you have fixed that problem, remove it from [expect] in the file."
@@ -129,7 +123,7 @@ fn violation_text(answer: &Answer, subject: &FileSubject<'_>, again: &str) -> St
     }
     let _ = write!(text, "\nWhat to do. {}", advice_about_violation(judged, subject, account.as_ref()));
     if answer.trace().is_some() {
-        let _ = writeln!(text, "{PURPOSE_OF_PAGE}:\n  {again} --report violation.html");
+        text += "Add `--report FILE` for a page that looks for the cause and a cure.\n";
     }
     text
 }
@@ -141,9 +135,9 @@ fn meaning_of_times(world: &Scenario) -> &'static str {
         .as_ref()
         .is_some_and(|check| matches!(check.plan, Plan::HostIds(_) | Plan::Leases(_) | Plan::Machines(_)));
     if has_clock {
-        "In this search, many actions take no time, so several can have the same time above.\n"
+        "In this search, many actions take no time, so steps can have the same time.\n"
     } else {
-        "This search has no clock, so only the order of the events above counts, and not their times.\n"
+        "This search has no clock, so only the order of the steps counts.\n"
     }
 }
 
@@ -171,8 +165,7 @@ fn advice_about_violation(judged: &CheckResult, subject: &FileSubject<'_>, accou
          you have changed leaselab's own code, look for the bug there first."
     } else {
         return format!(
-            "The search shows that this can happen, and not how often. To see whether leaselab's fixes to sanlock \
-             prevent it:\n  {with_all_fixes}\n"
+            "The search shows that this can happen, and not how often. To try leaselab's fixes: {with_all_fixes}\n"
         );
     };
     format!("{advice}\n")

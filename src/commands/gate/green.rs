@@ -20,11 +20,11 @@ pub(super) fn text(findings: &Findings<'_>, depth: Depth, seconds: u64, is_verbo
         all => format!("all {all} verdicts are as expected"),
     };
     let mut text = format!("GREEN after {seconds} s: {verdicts}.\n");
-    let _ = writeln!(text, "The test has passed: {}{}", work_done(checked), accepted_violations(checked));
+    let found = if has_no_split_brain(checked) { "no split brain" } else { "nothing unexpected" };
+    let _ = writeln!(text, "The test has passed: leaselab saw {found}{}.", work_done(checked));
+    text += &accepted_violations(checked);
     if let [one] = &checked[..] {
         text += &outcome::engine_line(one.profile, None);
-    } else if !checked.is_empty() {
-        let _ = writeln!(text, "{}", report::MEANING_OF_VERDICT);
     }
     text += &report::allowed_harm(checked);
     text += &stale::replaced(checked);
@@ -34,7 +34,7 @@ pub(super) fn text(findings: &Findings<'_>, depth: Depth, seconds: u64, is_verbo
     text + &limits(findings, depth)
 }
 
-/// Says how many runs and searches have found nothing unexpected, as the end of a sentence.
+/// Counts the runs and searches, as the end of a sentence. Begins with a blank.
 fn work_done(checked: &[GateCheck<'_>]) -> String {
     let mut parts = Vec::new();
     let runs: u64 = checked.iter().map(|check| check.judged.counts.seeds).sum();
@@ -48,29 +48,30 @@ fn work_done(checked: &[GateCheck<'_>]) -> String {
             parts.push(format!("{} searched by {}", counted(count, "small cluster"), checker.words()));
         }
     }
-    let extent = if parts.is_empty() { String::new() } else { format!("in {}, ", parts.join(" and ")) };
-    let scenarios = if checked.len() == 1 { "the scenario forbids" } else { "the scenarios forbid" };
-    format!("{extent}leaselab found nothing that {scenarios}.")
+    if parts.is_empty() { String::new() } else { format!(" in {}", parts.join(" and ")) }
 }
 
-/// Says whether the gate has seen violations that their scenarios expect, and names the worst. Begins with a blank.
+/// Whether each check has looked for a split brain, and none has a violation. A trace tests only its own rule, and a
+/// search only those of its world.
+fn has_no_split_brain(checked: &[GateCheck<'_>]) -> bool {
+    let may_have_one = |check: &GateCheck<'_>| {
+        check.judged.property.is_some()
+            || check.retested.is_some()
+            || check.answer.is_some()
+            || check.harm.has_shared_writers()
+    };
+    !checked.is_empty() && !checked.iter().any(may_have_one)
+}
+
+/// Returns a line that names the worst of the violations that their scenarios expect. Empty: there are none.
 fn accepted_violations(checked: &[GateCheck<'_>]) -> String {
     let known: Vec<_> = checked.iter().map(|check| &check.judged).filter(|judged| judged.property.is_some()).collect();
-    let Some(worst) = known.iter().min_by_key(|judged| outcome::worst_first(judged)) else {
-        // A trace tests only its own rule, and a search only those of its world.
-        let may_hide_one = |check: &GateCheck<'_>| {
-            check.retested.is_some() || check.answer.is_some() || check.harm.has_shared_writers()
-        };
-        if checked.is_empty() || checked.iter().any(may_hide_one) {
-            return String::new();
-        }
-        return " It saw no split brain (two hosts that own one lease).".to_owned();
-    };
+    let Some(worst) = known.iter().min_by_key(|judged| outcome::worst_first(judged)) else { return String::new() };
     let seen = match known.len() {
-        1 => "It did see a known problem, which the scenario's file lists as expected. That is".to_owned(),
-        count => format!("It did see {count} known problems, which the scenario files list as expected. The worst is"),
+        1 => "It did see a failure, which passes because [expect] lists it. That is".to_owned(),
+        count => format!("It did see {count} failures, which pass because [expect] lists them. The worst is"),
     };
-    format!(" {seen} in {} ({}): {}.", shown(&worst.scenario), worst.engine(), outcome::headline(worst))
+    format!("{seen} in {} ({}): {}.\n", shown(&worst.scenario), worst.engine(), outcome::headline(worst))
 }
 
 /// Counts the runs that have no verdict: the guided ones, those of variants and of `--budget`, and the sequences.

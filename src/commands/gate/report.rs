@@ -11,6 +11,7 @@ use crate::harness::origin::is_own;
 use crate::selection::command_line;
 use lease_core::printable::shown;
 use model::history::Property;
+use reports::harm::{HarmIn, how_to_forbid};
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use reports::{outcome, table};
 use scenarios::conversations::Different;
@@ -22,33 +23,17 @@ use text::number::counted;
 /// How many kinds of wrong verdicts are listed.
 const KINDS_MAX: usize = 6;
 
-pub(super) const MEANING_OF_VERDICT: &str = "A verdict is the result of one scenario with one version of sanlock.";
-
 /// Describes the harm in the user's scenarios that broke no rule, and how to forbid it. Empty: there is none.
 pub(super) fn allowed_harm(checked: &[GateCheck<'_>]) -> String {
-    let harm = reports::harm::lines(&own_harm(checked), checked.iter().map(|check| &check.judged));
-    if harm.is_empty() {
+    let held = checked.iter().map(|check| &check.judged).filter(|judged| judged.property.is_none());
+    let harm = own_harm(checked);
+    let lines = reports::harm::lines(&harm, held.clone());
+    if lines.is_empty() {
         return String::new();
     }
-    let mut text =
-        "\nThe simulated faults did some harm, which does not fail the test. sanlock kills VMs and resets hosts \
-        on purpose, so that two hosts never own one lease. Each count below is the total of all runs. A downtime is \
-        that of one run, and includes waiting for the storage:\n"
-            .to_owned();
-    for line in harm {
-        let _ = writeln!(text, "  {line}");
-    }
-    if kills_only_where_allowed(checked) {
-        text += "Kills happened only on the hosts on which the file allows them (kills_allowed_on).\n";
-    }
-    text + "If you accept this harm, nothing needs doing about it. To make it fail the test, set limits under \
-            [expect] in the scenario file, such as never = [\"kill\"] or max_downtime = \"60s\".\n\n"
-}
-
-/// Whether each scenario allows kills only on some hosts.
-fn kills_only_where_allowed(checked: &[GateCheck<'_>]) -> bool {
-    let mut limits = checked.iter().filter(|check| check.harm.has_runs()).map(|check| check.scenario.forbidden());
-    limits.all(|limits| limits.kill && !limits.kills_allowed_on.is_empty())
+    let text = lines.join("\n") + "\n";
+    let scenarios = checked.iter().filter(|check| check.harm.has_runs()).map(|check| check.scenario);
+    text + &how_to_forbid(&held.map(|judged| HarmIn::find(&harm, judged)).collect::<Vec<_>>(), scenarios)
 }
 
 /// Says how many traces have passed. Empty: none has.
@@ -90,23 +75,22 @@ pub(super) fn red_headline(checked: &[GateCheck<'_>], different: &[Different], o
 /// are of each kind.
 pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different]) -> String {
     let wrong = wrong_ones(checked);
-    let mut text = "The test has failed.".to_owned();
+    let mut text = String::new();
     if let Some(worst) = wrong.first() {
-        let which = if wrong.len() > 1 { "the worst failure" } else { "what went wrong" };
+        let which = if wrong.len() > 1 { "This is the worst failure.\n" } else { "" };
         let failure = worst.failure();
         // The first line of the gate already has the headline of a verdict that is not stale.
         let repeated = if worst.is_stale() { String::new() } else { format!("{}.\n", worst.headline()) };
         let failure = failure.strip_prefix(repeated.as_str()).unwrap_or(&failure);
-        let _ = writeln!(text, " {MEANING_OF_VERDICT} Below is {which}.\n\n{failure}");
+        let _ = writeln!(text, "{which}{failure}");
         text += &what_to_do(worst, &wrong);
     }
-    text.push('\n');
     text += &kinds(&wrong);
     if let Some(first) = different.first() {
         let count = counted(different.len() as u64, "case");
         let _ = writeln!(text, "In {count}, leaselab does not do what a recording says. The first is: {first}");
     }
-    text + allowed_harm(checked).trim_start()
+    text + &allowed_harm(checked)
 }
 
 /// Says what to do about the `wrong` verdicts, of which `worst` is described above this paragraph.
@@ -149,8 +133,7 @@ fn first_step(worst: &GateCheck<'_>) -> &'static str {
         "If you have changed leaselab's code or a setting, look for the cause there. The command after \"Again:\" \
          repeats the run."
     } else if judged.property.as_deref().and_then(Property::from_id).is_some() {
-        "Run the command after \"Again:\". It repeats this run, and looks for the cause and for settings that help. \
-         Then change your settings or the limits in the scenario file, and test again."
+        "The command after \"Again:\" looks for the cause and for what helps."
     } else {
         "The command after \"Again:\" repeats this run, and shows its steps."
     }
@@ -175,7 +158,7 @@ fn kinds(wrong: &[&GateCheck<'_>]) -> String {
             None => kinds.push((kind, &check.judged.scenario, 1)),
         }
     }
-    let mut text = "This is how often each kind of failure happened:\n".to_owned();
+    let mut text = "\nThis is how often each kind of failure happened:\n".to_owned();
     for (kind, scenario, count) in kinds.iter().take(KINDS_MAX) {
         let such_as = if *count > 1 { "first " } else { "" };
         let _ = writeln!(text, "{count:>5}  {kind}, {such_as}in the scenario {}", shown(*scenario));
@@ -190,7 +173,7 @@ fn kinds(wrong: &[&GateCheck<'_>]) -> String {
 pub(super) fn details(file: Option<&Path>) -> String {
     match file {
         Some(file) => format!("Details: {}\n", file.display()),
-        None => format!("To get all details as pages for a browser:\n  {} --report pages\n", command_line()),
+        None => format!("For pages with all details: {} --report pages\n", command_line()),
     }
 }
 

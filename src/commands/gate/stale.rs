@@ -43,7 +43,7 @@ pub(super) fn failure(check: &GateCheck<'_>) -> Option<String> {
         }
     }
     Some(format!(
-        "{} ({}) has a {}: its file names a known problem, and the number of a run that showed it. It expects {}, \
+        "{} ({}) has a {}: its file expects {}, \
          which neither that run nor the first {} show. A change of timing does that to a rare problem.\n",
         shown(&check.scenario.name),
         check.profile,

@@ -47,14 +47,14 @@ pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Sc
         };
         screen.with_headline(Severity::Good).prose(&format!(
             "The recorded failure no longer occurs.\n{engine}To find it, leaselab {tried}. It looked for no other \
-             failure.\n\n"
+             failure.\n"
         ))?;
     } else {
         refresh_story(&mut run);
         let account = Account::of_run(&run, &interrupt::may_go_on).map_err(Misuse::new)?;
         described::print(&account, &engine, &run.story, arguments.detail, screen)?;
         screen.prose(&traces::note_about_seed(&trace, run.digest))?;
-        screen.prose(&account.faults_line())?;
+        screen.prose(&(account.ballot_line() + &account.faults_line()))?;
         is_own_failure = account.verdict.is_own_failure();
     }
     warnings.iter().try_for_each(|warning| screen.prose(&format!("{warning}\n")))?;
@@ -63,22 +63,21 @@ pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Sc
         Some(Expect::Violated) if trace.verdict == Claim::Holds => ("violated".to_owned(), !holds),
         Some(Expect::Violated) | None => (trace.verdict.to_string(), run.verdict == trace.verdict),
     };
-    let result = if is_expected && !is_own_failure { "passes" } else { "fails" };
-    screen.prose(&format!("The test {result}.{}\n", super::legend(&trace.verdict, &run.verdict)))?;
+    let result = match (is_expected, holds) {
+        _ if is_own_failure => "fails",
+        (true, true) => "passes",
+        (true, false) => "passes, because it expects this failure. With --expect holds, it would fail",
+        (false, true) => "fails, because it expects a failure. With --expect holds, it would pass",
+        (false, false) => "fails, because it does not expect this failure",
+    };
+    screen.prose(&format!("The test {result}.\n"))?;
     if !holds
         && !is_own_failure
         && matches!(engine_to_test, EngineUnderTest::Recorded)
         && run.profile != ProfileName::Hardened
     {
-        screen.prose(
-            "To test a fix, add --sanlock PATH for your build of sanlock, or --profile hardened for the repaired \
-             sanlock that only leaselab has.\n",
-        )?;
+        screen.prose("To test a fix, add --sanlock PATH for your build, or --profile hardened.\n")?;
     }
-    if !holds && arguments.expect == Some(Expect::Holds) {
-        screen.prose("You have asked for \"holds\", which means a run without this failure.\n")?;
-    }
-    screen.prose("The last two lines repeat the result for scripts.\n")?;
     screen.lines(&format!("expected: {expected}\nfound: {}\n", run.verdict))?;
     Ok(u8::from(!is_expected || is_own_failure))
 }

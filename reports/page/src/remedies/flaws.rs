@@ -34,7 +34,7 @@ pub(super) fn remedies(blame: &Blame, head: &Trace, account: &Account, rule: &Ru
         ),
     };
     let program = weak_points.first().map_or("sanlock", WeakPoint::program);
-    let fix = Remedy::tested(&format!("What {program} would have to change"), text, proof);
+    let fix = Remedy::tested(&format!("The fix for {program}"), text, proof);
     // With LVM, the advice comes from the steps, and has LVM's commands.
     let precaution = precaution(&weak_points, is_proved).filter(|_| head.scenario.lvm.is_empty());
     Some(Remedies {

@@ -12,6 +12,8 @@ use text::number::length;
 pub struct BallotPicture {
     /// The name of the lease, for the middle of a sentence.
     pub lease: String,
+    /// What has gone wrong in the ballot, in sentences.
+    pub flaw: String,
     /// The title of each sector. The owner record comes first.
     pub columns: Vec<String>,
     /// One row for each step of the finding, up to the violation.
@@ -70,7 +72,7 @@ impl Failure<'_> {
             Sector::Block(id) => format!("Vote of {}", self.name_of(*id)),
         };
         let lease = self.names().lease(self.lease).to_string();
-        BallotPicture { lease, columns: sectors.iter().map(title).collect(), rows }
+        BallotPicture { lease, flaw: self.flaw_sentences(), columns: sectors.iter().map(title).collect(), rows }
     }
 
     /// Returns the owner record, and the blocks of the hosts that the steps name.

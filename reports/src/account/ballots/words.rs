@@ -10,14 +10,8 @@ use model::history::Symptom;
 use model::setup::Host;
 use text::number::length;
 
-/// What a reader must know of Disk Paxos to follow the steps.
-const HOW_IT_WORKS: &str = "The hosts choose each new owner of a lease by a ballot on the shared disk (Disk Paxos), \
-    and count the owners as version 1, 2, 3 and so on. Each host writes its vote into a sector of its own. If it finds \
-    a vote for the same version, it must vote alike. It then writes the winner into the lease's owner record.";
-
 /// Why it matters that a version was decided or granted wrongly, although no two hosts have used the lease yet.
-const HARM: &str = "Each version of a lease must be given out once, and to one host. Otherwise nothing keeps two hosts \
-    from owning the lease at the same time.";
+const HARM: &str = "Two hosts could then own the lease at once.";
 
 /// Words for a violation that is no split brain yet.
 pub(in crate::account) struct WrongVersion {
@@ -69,40 +63,32 @@ impl Failure<'_> {
         if one == two { format!("{one} before it rejoined, and {one} after that") } else { format!("{one} and {two}") }
     }
 
-    /// Returns the paragraph that says how a ballot works, and what has gone wrong in this one.
-    pub(in crate::account) fn paragraph(&self) -> String {
+    /// Says what has gone wrong in the ballot.
+    pub(super) fn flaw_sentences(&self) -> String {
         let has_lost_vote = self.losses.iter().any(|(_, loss)| matches!(loss, Loss::Vote(_)));
-        let flaw = match self.flaw {
+        match self.flaw {
             Flaw::TwoWinners(version, winners) if has_lost_vote => {
-                format!(
-                    "Here a vote was erased, so version {version} got two winners: {}.",
-                    self.winners_words(winners)
-                )
+                format!("A vote was erased, so version {version} got two winners: {}.", self.winners_words(winners))
             }
             Flaw::TwoWinners(version, winners) => {
-                format!("Here version {version} got two winners: {}.", self.winners_words(winners))
+                format!("Version {version} got two winners: {}.", self.winners_words(winners))
             }
             Flaw::FalseRelease(host) => {
-                format!("Here an old write made it look as if {} had released the lease.", self.names().host(host))
+                format!("An old write made it look as if {} had released the lease.", self.names().host(host))
             }
             Flaw::LostMark(host) => format!(
                 "A host that shares the lease marks that in its sector. Here the mark of {} was erased.",
                 self.names().host(host)
             ),
-            Flaw::OldRecord => {
-                "Here a late write put an outdated owner record back, and a host believed it.".to_owned()
-            }
+            Flaw::OldRecord => "A late write put an outdated owner record back, and a host believed it.".to_owned(),
             Flaw::EarlierGeneration(host, _) => format!(
                 "A host that rejoins counts as a new one. Here {} had to follow its vote from before, and took that \
                  win for its own. To all others, that owner is gone and the lease is free.",
                 self.names().host(host)
             ),
-            Flaw::Blockade => {
-                "Here a late write left outdated data on the disk, which no later ballot got past.".to_owned()
-            }
-            Flaw::OldVersion => "Here a host held a ballot for a version that was already over.".to_owned(),
-        };
-        format!("{HOW_IT_WORKS} {flaw}")
+            Flaw::Blockade => "A late write left outdated data on the disk, which no later ballot got past.".to_owned(),
+            Flaw::OldVersion => "A host held a ballot for a version that was already over.".to_owned(),
+        }
     }
 
     /// Returns the words for a wrong decision or grant of a version. `None` for other symptoms.
@@ -164,7 +150,7 @@ impl Failure<'_> {
         let (version, winner) = commit.commit()?;
         let (voter, host) = (self.id_of(commit.host)?, self.names().host(commit.host));
         let whom = self.candidate_words(winner, voter);
-        let text = format!("{host:#} voted for {whom} as the owner of version {version}, and won its ballot");
+        let text = format!("{host:#} voted for {whom} as the owner of version {version}, and won");
         let mut details = Vec::new();
         if self.misled == Some(commit) {
             if self.commits.iter().any(|earlier| earlier.host == commit.host && earlier.issued < commit.issued) {

@@ -1,0 +1,22 @@
+//! Hints for words that people guess. These are no typing mistakes, so the most similar word would mislead.
+
+use crate::arguments::is_same_name;
+
+/// The spellings of each guess, and a clause that says what to use.
+const GUESSES: [(&[&str], &str); 5] = [
+    (&["run", "runs"], "`leaselab simulate FILE --seeds 100` runs a scenario 100 times"),
+    (&["sweep", "sweeps"], "`leaselab what-if FILE --sweep io_timeout=5..30` sweeps a setting"),
+    (
+        &["torn-writes", "torn-write", "torn"],
+        "for torn writes, a scenario file needs `torn = { one_in = 10 }` under [faults], and `sector = 4096` under [disk]",
+    ),
+    (&["stateright", "model-check", "verify"], "`leaselab check FILE` searches a scenario with stateright"),
+    (&["import"], "`leaselab scenario import FILES` makes a scenario from the logs and outputs of hosts"),
+];
+
+/// Returns the end of an error about an unknown command, option or name. `None`: it is no common guess.
+pub(crate) fn hint(word: &str) -> Option<String> {
+    let word = word.trim_start_matches('-');
+    let (_, clause) = GUESSES.iter().find(|(spellings, _)| spellings.iter().any(|known| is_same_name(known, word)))?;
+    Some(format!("; {clause}"))
+}

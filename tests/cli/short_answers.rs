@@ -1,0 +1,65 @@
+//! Tests that the usual answers are short, that `explain` has their terms, and that guessed words get a hint.
+
+use crate::support::{assert_has, assert_misuse, folder, is_misuse, leaselab, leaselab_in, printed, read, root, run};
+
+#[test]
+fn the_usual_answers_are_short_and_say_why_they_pass() {
+    let folder = folder("short-answers");
+    let example = read(&root().join("examples/three-faults.toml"));
+    std::fs::write(folder.join("known.toml"), &example).unwrap();
+    std::fs::write(folder.join("new.toml"), example.split("\n[expect]").next().unwrap()).unwrap();
+    run(&folder, "scenario new vm -o vm.toml", 0);
+    let expected = "under [expect], so it counts as exit status 0";
+    let forbid = "only if you forbid it: set never = [\"kill\"]";
+    for (call, status, lines_max, words) in [
+        ("simulate known.toml --seed 28", 0, 30, expected),
+        ("simulate new.toml --seed 28 --trace run.trace", 1, 33, "leaselab expect new.toml"),
+        ("simulate known.toml --profile hardened --seeds 20", 0, 9, "max_downtime that you set"),
+        ("simulate vm.toml --seeds 10", 0, 8, forbid),
+        ("replay run.trace", 0, 24, "so the exit status is 0"),
+        ("replay run.trace --expect holds --profile hardened", 0, 7, "The test passes."),
+        ("shrink run.trace --budget 1s", 0, 30, "--expect holds"),
+        ("check known.toml", 0, 35, expected),
+        ("check check-ballots-2", 0, 16, "Not tested."),
+        ("gate vm.toml --quick", 0, 9, forbid),
+        ("gate known.toml --quick", 0, 7, "passes because [expect] lists it"),
+        ("gate new.toml --quick", 1, 28, "What to do."),
+    ] {
+        let text = run(&folder, call, status);
+        assert!(text.lines().count() <= lines_max, "{call} has more than {lines_max} lines:\n{text}");
+        assert_has(&text, &[words]);
+    }
+}
+
+#[test]
+fn explain_has_the_terms_of_the_answers() {
+    let terms = "seed,split brain,ballot,version,owner record,manager,join,host id,kill command,state,world,verdict,\
+        holds,harm,downtime,as expected";
+    for term in terms.split(',') {
+        assert_has(&run(root(), &format!("explain {term}"), 0), &["(term): "]);
+    }
+}
+
+#[test]
+fn a_guessed_word_gets_its_hint_in_each_place() {
+    let folder = folder("guessed-words");
+    for (word, key, hint) in [
+        ("run", "runs", "leaselab simulate FILE"),
+        ("sweep", "sweep", "leaselab what-if FILE --sweep"),
+        ("torn-writes", "torn_writes", "torn = { one_in = 10 }"),
+        ("torn-write", "torn-write", "sector = 4096"),
+        ("stateright", "stateright", "leaselab check FILE"),
+    ] {
+        for before in ["", "scenario ", "simulate --", "check "] {
+            is_misuse(&format!("{before}{word}"), &[hint]);
+        }
+        for command in ["explain", "list terms"] {
+            assert_has(&printed(&leaselab(&format!("{command} {word} --verbose"))), &[hint]);
+        }
+        for file in ["[KEY]", "[run]\nKEY = true", "[faults]\nKEY = true", "[faults.KEY]"] {
+            std::fs::write(folder.join("own.toml"), file.replace("KEY", key)).unwrap();
+            assert_misuse(&leaselab_in(&folder, "simulate own.toml"), &[hint]);
+        }
+    }
+    is_misuse("import node1.status", &["leaselab scenario import"]);
+}
