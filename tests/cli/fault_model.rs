@@ -46,7 +46,7 @@ fn a_world_has_reads_that_time_out_or_says_that_it_has_none() {
     let folder = desk("slow-read", &case("one-slow-read"));
     run(&folder, "simulate my.toml --profile hardened --property I-EX --seed 0", 1);
     assert_has(&run(&folder, "check my.toml", 1), &["I-EX is violated"]);
-    assert_has(&run(&folder, "check check-ballots-2 --without retract", 0), &["; a read that times out;"]);
+    assert_has(&run(&folder, "check check-ballots-2 --without retract", 0), &["such as a read that times out."]);
     run(&folder, "check check-ballots-2-errors --without retract --property I-EX", 1);
 }
 
@@ -170,4 +170,15 @@ fn hardened_holds_where_sanlock_needs_an_assumption() {
         run(&folder, &format!("{command} --profile hardened"), 0);
         run(&folder, &format!("{command} --profile sanlock_3_8_5"), 1);
     }
+}
+
+/// The shortest path on which such a vote blocks the lease is among the nearest 1.7 million states.
+#[test]
+fn a_failed_acquire_withdraws_the_vote_that_a_third_host_has_adopted() {
+    let world = "cluster.hosts = 3\nresource = [{ num_hosts = 3 }]\n\
+                 check = { world = 'ballots', acquires = 1, errors = 1, residue = true, states = 2_000_000 }";
+    assert_has(
+        &run(&desk("adopted", world), "check my.toml --bfs --jobs 1", 3),
+        &["no violation in the first 2000000"],
+    );
 }

@@ -180,7 +180,7 @@ impl Acquire {
             return;
         };
         (ballot.lver, ballot.mbal, ballot.own) = (Lver(0), Mbal(0), HostBlock::default());
-        (ballot.voted_and_released, ballot.may_still_claim) = (false, false);
+        (ballot.voted_and_released, ballot.may_still_claim, ballot.may_be_adopted) = (false, false, false);
         // Either read of the leader finds it changed, and either read of the blocks aborts the ballot.
         self.step = match core::mem::replace(&mut self.step, Step::BackOff) {
             Step::OwnerLeader(_, io) => Step::Leader(io),
@@ -192,6 +192,12 @@ impl Acquire {
             other => other,
         };
         self.balloted = true;
+    }
+
+    pub(in crate::engine) fn forget_replaced_vote(&mut self) {
+        if let Some(ballot) = &mut self.ballot {
+            ballot.may_be_adopted = false;
+        }
     }
 
     /// Whether the acquire would have to withdraw a vote or free the leader if its current read failed.
@@ -209,9 +215,10 @@ impl Acquire {
         }
         // A read that waits for an earlier write may time out, and then the acquire fails.
         let is_read_issued = matches!(&self.step, Step::Look(io) if io.slot().is_some());
-        let has_found_sharers = self.ballot.as_ref().is_some_and(|ballot| !ballot.shared.is_empty());
-        // Sharers carry over to the next ballot. A conversion or an attempted commit may have to clean up.
-        if !is_read_issued || has_found_sharers || self.converts.is_some() || self.attempted.is_some() {
+        let carries_over =
+            self.ballot.as_ref().is_some_and(|ballot| !ballot.shared.is_empty() || ballot.may_be_adopted);
+        // A conversion or an attempted commit may have to clean up.
+        if !is_read_issued || carries_over || self.converts.is_some() || self.attempted.is_some() {
             return;
         }
         if !reads_fail || !self.needs_clean_up_on_failure(profile) {
