@@ -105,6 +105,12 @@ mod with {
     }
 
     #[test]
+    fn a_world_finds_the_second_sharer_that_is_not_recorded() {
+        let told = stdout(&leaselab("check check-shared-2-conversions --mutant B58 --json -"));
+        assert!(told.contains("I-EX is violated: a second client of"), "{told}");
+    }
+
+    #[test]
     fn a_trace_is_kept_of_each_mutant_that_is_caught_and_replays() {
         let kept = root().join("tests/traces/mutants");
         let missing = Mutant::ALL.iter().filter(|mutant| !kept.join(format!("{}.trace", mutant.name())).is_file());

@@ -16,7 +16,7 @@ use crate::history::Property;
 use crate::instant::Instant;
 use crate::setup::{Host, LockspaceIx, Process};
 use crate::world::{InFlight, World};
-use lease_core::api::{Request, Task};
+use lease_core::api::Task;
 use lease_core::format::Sector;
 use lease_core::numbers::{Generation, Span};
 use sim_disk::{Ending, Io, IoFault, Landing, Sampling};
@@ -197,9 +197,7 @@ impl Walk<'_, '_> {
             // `catch_up` sends the request.
             Kind::Ask | Kind::AskShared => {}
             Kind::Release => {
-                let resource = &space.context.setup.resources[0];
-                let name = space.context.setup.lockspaces[usize::from(self.lockspace.0)].name;
-                let request = Request::Release { lockspace: name, resource: resource.name };
+                let request = space.context.release_request();
                 self.driver.act(Action::Ask { host, process: Some(Process(0)), request })?;
             }
             Kind::Crash | Kind::CrashWithGhost(_) => {

@@ -9,6 +9,7 @@
 //!
 //! The resource's area consists of the leader, and one block for each host.
 
+use super::second_sharer::UnsafeShare;
 use crate::few::SortFew as _;
 use crate::setup::{ResourceIx, Setup};
 use lease_core::Engine;
@@ -26,7 +27,7 @@ pub(super) const NOON: Time = Time::from_secs(100_000);
 /// Stands for every time in the future.
 const LATER: Time = Time::from_secs(101_000);
 /// The connection of the only client of each host.
-const CLIENT: ClientId = ClientId(0);
+pub(super) const CLIENT: ClientId = ClientId(0);
 /// Its only request.
 const REQUEST: RequestId = RequestId(0);
 
@@ -185,6 +186,7 @@ pub(super) struct Effects {
     pub(super) chosen: Vec<(Lver, HostId, Generation)>,
     /// The version that the client has received for an exclusive hold.
     pub(super) granted: Option<Lver>,
+    pub(super) unsafe_share: Option<UnsafeShare>,
     /// All events of the engine.
     pub(super) events: Vec<EngineEvent>,
 }
@@ -551,12 +553,15 @@ impl ResourceContext {
         }
     }
 
+    pub(super) fn release_request(&self) -> Request {
+        let resource = self.setup.resources[usize::from(self.resource.0)].name;
+        Request::Release { lockspace: self.lockspace().0, resource }
+    }
+
     /// Lets the client stop using the resource and release it.
     pub(super) fn release(&self, host: &mut BallotHost, effects: &mut Effects) {
         host.client = Client::Releasing;
-        let resource = &self.setup.resources[usize::from(self.resource.0)];
-        let request = Request::Release { lockspace: self.lockspace().0, resource: resource.name };
-        self.feed(host, NOON, Input::Request { id: REQUEST, client: CLIENT, request }, effects);
+        self.feed(host, NOON, Input::Request { id: REQUEST, client: CLIENT, request: self.release_request() }, effects);
     }
 
     /// Completes a step: executes everything that happens at once, lets the engine forget what no longer matters, sets
@@ -574,6 +579,10 @@ impl ResourceContext {
         }
         if let Some(engine) = &mut host.engine {
             self.set_to_noon(engine);
+            // A host whose vote stays on disk and overrules the leader gives that version up only after a failed I/O.
+            if !(self.writes_fail || self.may_zero || self.flags_outlive) {
+                engine.forget_replaced_votes();
+            }
             // If an earlier step removed a ballot, this also removes what the present step has added to it.
             engine.forget_ballots(self.reads_fail, |_| true);
             engine.forget_earlier_looks(self.reads_fail);

@@ -14,7 +14,7 @@
 //! | `io_faults` | the steps for each fault of the disk |
 //! | `caw` | swaps, and reads in pieces |
 //! | `turns`, `walker` | the bound on interruptions, and the choices of a random walk |
-//! | `sharing` | shared holds and conversions |
+//! | `sharing`, `second_sharer` | shared holds and conversions |
 //! | `canon`, `leaders` | which states count as the same |
 //! | `sets`, `brief`, `renaming` | the numbers in a state, and how they are replaced |
 //! | `parts`, `row` | the parts of a state, and the state as a row of their ids |
@@ -39,6 +39,7 @@ mod parts;
 mod renaming;
 mod residue;
 mod row;
+mod second_sharer;
 mod sets;
 mod sharing;
 mod sizes;

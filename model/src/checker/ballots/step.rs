@@ -211,7 +211,11 @@ impl Ballots {
         landed: Option<(Position, Sector)>,
         kind: Kind,
     ) -> Stepped {
-        if let Err(panicked) = self.catch_panic(|| self.context.settle(&mut host, &mut effects)) {
+        let settled = self.catch_panic(|| {
+            self.context.settle(&mut host, &mut effects);
+            effects.unsafe_share = self.context.try_second_sharer(&host, part.me);
+        });
+        if let Err(panicked) = settled {
             return panicked;
         }
         self.note_situations(kind, &mut effects);

@@ -47,8 +47,8 @@ impl Timed {
         // Each clock has a fixed second of its own, so a stamp of the present second identifies its writer.
         let writer = (0..self.hosts()).find(|index| self.setting.now(*index).0 == lease.timestamp.0);
         let when = match writer {
-            Some(index) => format!("in the present second of {}", self.label(index)),
-            None => "in an earlier second".to_string(),
+            Some(index) => format!("in the present tick of {}", self.label(index)),
+            None => "in an earlier tick".to_string(),
         };
         format!("written by {} {when}, generation {}", lease.owner_name, lease.owner_generation)
     }
@@ -60,7 +60,7 @@ impl Timed {
             Some(on) => self.running_host_text(index, on),
         };
         for ghost in &host.ghosts {
-            let _ = write!(text, "; a write of an earlier life may land for {} s more", ghost.left);
+            let _ = write!(text, "; a write of an earlier life may land for {} ticks more", ghost.left);
         }
         text
     }
@@ -71,7 +71,7 @@ impl Timed {
         let oldest = self.setting.oldest[index];
         let ago = |second: Second| match now.since(second) {
             age if age > oldest => "long ago".to_string(),
-            age => format!("{age} s ago"),
+            age => format!("{age} ticks ago"),
         };
         let mut parts = Vec::new();
         match &on.engine {
@@ -96,7 +96,7 @@ impl Timed {
         if !self.setting.is_observer(index) {
             parts.push(match on.fires {
                 Second::NEVER => "its device never fires".to_string(),
-                fires => format!("its device fires in {} s", fires.since(now)),
+                fires => format!("its device fires in {} ticks", fires.since(now)),
             });
         }
         for io in &on.ios {
@@ -135,7 +135,7 @@ impl Timed {
     /// Describes an action in one line. `state` is the state in which it is chosen.
     pub(super) fn action_text(&self, state: &State, action: Action) -> String {
         if action.host == ALL_HOSTS {
-            return "a second passes".to_string();
+            return "a tick passes".to_string();
         }
         let index = usize::from(action.host);
         let label = self.label(index);
@@ -146,7 +146,7 @@ impl Timed {
         };
         let io = |slot: u8| if is_read(slot) { "a read" } else { "a write" };
         match action.what {
-            HostStep::Tick => format!("{label}: its clock advances a second"),
+            HostStep::Tick => format!("{label}: its clock advances a tick"),
             HostStep::Miss => format!("{label}: its clock stays out while others advance"),
             HostStep::Complete(slot) => format!("{label}: {} takes effect and is answered", io(slot)),
             HostStep::Land(slot) => format!("{label}: {} takes effect, not answered yet", io(slot)),
