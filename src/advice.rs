@@ -29,7 +29,10 @@ pub(crate) fn paragraph(advice: &Advice, scenario: &Scenario, watchdog: f64) -> 
 
 /// Returns the warning for an io_timeout in a scenario. `None`: it needs none, or all lockspaces are those of LVM.
 pub(crate) fn warning(scenario: &Scenario, io_timeout: u32) -> Option<String> {
-    tune::advice::warning(io_timeout).filter(|_| scenario.lockspaces.len() > scenario.lvm.groups.len())
+    let shortest =
+        scenario.hosts.iter().filter_map(|host| host.watchdog).map(|range| range.low as f64).reduce(f64::min);
+    tune::advice::warning(io_timeout, shortest.unwrap_or(inputs::boot::USUAL_WATCHDOG.into()))
+        .filter(|_| scenario.lockspaces.len() > scenario.lvm.groups.len())
 }
 
 /// Returns the warning for a scenario in which a host serves a storage. `None`: no host does.

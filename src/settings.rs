@@ -14,6 +14,9 @@ pub(crate) struct SettingOptions {
 }
 
 impl SettingOptions {
+    pub(crate) const UNUSED: &str =
+        "--set does not change recorded runs and files with a [check] part, which keep their own settings.";
+
     /// Reads the values of the option.
     pub(crate) fn parse(values: &[String]) -> Result<SettingOptions, Misuse> {
         let parse = |text: &String| text.parse().map_err(|why| Misuse::new(format_args!("--set: {why}, found {text}")));

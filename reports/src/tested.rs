@@ -54,7 +54,8 @@ pub fn unsafe_settings(scenario: &Scenario, profile: ProfileName) -> Option<Stri
 
 /// Returns the longest io_timeout of an owner for which a newcomer with sanlock 5.1.1 waits too briefly, and the
 /// watchdog timeout of that newcomer. Both are in seconds.
-fn timeouts_of_early_takeover(scenario: &Scenario, profile: ProfileName) -> Option<(u64, u64)> {
+#[doc(hidden)]
+pub fn timeouts_of_early_takeover(scenario: &Scenario, profile: ProfileName) -> Option<(u64, u64)> {
     let is_fixed = scenario.behaviours.with.iter().any(|name| name == NEWCOMER);
     // lvmlockd does not wait for an owner, and the times of a world are not those of a real cluster.
     if is_fixed || !scenario.lvm.is_empty() || scenario.check.is_some() {

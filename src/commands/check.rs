@@ -5,7 +5,7 @@
 mod output;
 mod root_causes;
 
-use crate::harness::check::{Answer, CheckerChoice, FileSubject, NO_CONTEST, SearchOptions, Subject, releases, search};
+use crate::harness::check::{Answer, CheckerChoice, FileSubject, SearchOptions, Subject, releases, spaces};
 use crate::progress::Progress;
 use output::brief_text;
 pub(crate) use output::verbose_text;
@@ -21,6 +21,7 @@ use crate::run_files::{RunFiles, write_run_files};
 use crate::scope;
 use crate::screen::Screen;
 use crate::selection::{self, Kind};
+use crate::settings::SettingOptions;
 use clap::Args;
 use lease_core::mutants::Mutant;
 use lease_core::printable::shown;
@@ -52,6 +53,8 @@ pub(crate) struct Arguments {
     /// Look only for violations of this rule, such as I-EX for two owners, and search on past all others
     #[arg(long, value_name = "PROPERTY", value_parser = property, conflicts_with = "root_causes")]
     property: Option<Property>,
+    #[command(flatten)]
+    settings: SettingOptions,
     #[command(flatten)]
     jobs: Jobs,
     /// Search breadth-first to the end. That needs more memory, but a search that is stopped has then seen every order
@@ -112,6 +115,11 @@ impl Arguments {
     /// `hardened` if the scenario can run under it, otherwise `without_leases`.
     fn profile_of(&self, world: &Scenario) -> ProfileName {
         self.profile.unwrap_or_else(|| world.usual_profile())
+    }
+
+    /// Returns the options that have changed this scenario. A world keeps its own settings.
+    fn invocation(&self, scenario: &Scenario) -> Invocation {
+        Invocation { settings: self.settings.value().filter(|_| scenario.check.is_none()), ..Invocation::default() }
     }
 
     fn checker(&self) -> CheckerChoice {
@@ -198,6 +206,10 @@ impl Changes {
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let changes = Changes::of(arguments)?;
     let (worlds, skipped) = select_worlds(arguments)?;
+    let worlds = arguments.settings.apply(worlds)?;
+    if arguments.settings.value().is_some() && worlds.iter().any(|world| world.check.is_some()) {
+        screen.warn(SettingOptions::UNUSED);
+    }
     let scenarios = worlds.iter().map(|world| world.with_behaviours(&changes.behaviours).map_err(Misuse::new));
     let scenarios = scenarios.collect::<Result<Vec<_>, _>>()?;
     let (mutant, only, reductions) = (arguments.mutant(), arguments.property, &changes.reductions[..]);
@@ -206,7 +218,18 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         .map(|scenario| FileSubject { scenario, profile: arguments.profile_of(scenario), mutant, only, reductions })
         .collect();
     let selected = subjects.iter().map(FileSubject::main_world).collect::<Result<Vec<_>, _>>()?;
+    let ordinary = scenarios.iter().find(|scenario| scenario.check.is_none());
+    if let Some(scenario) = ordinary.filter(|_| arguments.root_causes.root_causes) {
+        return Err(Misuse::new(format_args!(
+            "{}: expected a [check] part for --root-causes, found none. Without that option, check names the cause of \
+             what it finds",
+            scenario.file
+        )));
+    }
     if let Some(address) = arguments.serve {
+        if ordinary.is_some() {
+            screen.warn("Of the file's worlds, the Explorer shows the ballots of two hosts that ask twice.");
+        }
         return serve(&selected, arguments, address, screen);
     }
     let search_options = search_options(arguments, &changes);
@@ -232,12 +255,20 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         let mut answer = subject.search(&search_options, &Progress::of_steps(screen.is_quiet))?;
         let is_plain_hardened = profile == ProfileName::Hardened && mutant.is_none() && changes == Changes::default();
         if is_plain_hardened && answer.judged.verdict == CampaignVerdict::Holds {
-            answer.proof.releases =
-                releases::not_proved(&subject, &search_options, &Progress::of_steps(screen.is_quiet), is_alone)?;
+            answer.proof.releases = releases::not_proved(
+                &subject,
+                &arguments.invocation(scenario),
+                &search_options,
+                &Progress::of_steps(screen.is_quiet),
+                is_alone,
+            )?;
         }
         let again = reproducing_command(scenario, arguments, &changes);
         if !only_sums_up {
             print_answer(&answer, &subject, &again, arguments.detail, screen)?;
+        }
+        if let Some(warning) = answer.untested_owners(scenario) {
+            screen.warn(warning);
         }
         if let Some(trace) = answer.trace().cloned() {
             write_run_files(&mut answer.judged, (&trace, None), &again, &Invocation::default(), &run_files, screen)?;
@@ -336,7 +367,7 @@ fn print_answer(
     screen: &mut Screen,
 ) -> Result<(), Misuse> {
     let severity = colour::severity(std::slice::from_ref(&answer.judged));
-    screen.with_headline(severity).prose(&brief_text(answer, subject, again))?;
+    screen.with_headline(severity).prose(&brief_text(answer, subject, again, detail))?;
     if detail.verbose {
         screen.lines(&format!("\n{}", verbose_text(answer)))?;
     }
@@ -348,8 +379,8 @@ fn select_worlds(arguments: &Arguments) -> Result<(Vec<Scenario>, Vec<Skipped>),
     let kind = if arguments.derive_worlds { Kind::Any } else { Kind::Worlds };
     selection::runnable(&arguments.scenarios, kind, |world| {
         let profile = arguments.profile_of(world);
-        if world.check.is_none() && !FileSubject::new(world, profile).has_contest() {
-            return Some(Skipped::new(world, profile, NO_CONTEST.to_owned()));
+        if let Some(skipped) = FileSubject::new(world, profile).without_worlds() {
+            return Some(skipped);
         }
         // Of the catalogue, a world must also say what it expects under the profile.
         let fits = if arguments.scenarios.is_empty() {
@@ -375,7 +406,7 @@ fn serve(
     };
     let profile = arguments.profile_of(scenario);
     interrupt::listen();
-    // `search::serve` returns only if it fails. The user ends the Explorer with an interrupt.
+    // `spaces::serve` returns only if it fails. The user ends the Explorer with an interrupt.
     std::thread::spawn(|| {
         while !interrupt::interrupted() {
             std::thread::sleep(Duration::from_millis(20));
@@ -384,7 +415,7 @@ fn serve(
     });
     screen.say(&format!("{} ({profile}): http://{address}/ (Ctrl-C ends it)\n", scenario.name))?;
     let Err(error) =
-        search::serve(&Subject { scenario, plan, profile, mutant: None, only: arguments.property }, address)?;
+        spaces::serve(&Subject { scenario, plan, profile, mutant: None, only: arguments.property }, address)?;
     Err(Misuse::new(format_args!("--serve {address}: expected an address to listen at, found: {error}")))
 }
 
@@ -393,7 +424,8 @@ fn reproducing_command(scenario: &Scenario, arguments: &Arguments, changes: &Cha
     // the catalogue.
     let is_built_in = Scenario::named(&scenario.name).is_some_and(|known| known.file == scenario.file);
     let word = if is_built_in { scenario.name.clone() } else { lease_core::printable::quoted(&scenario.file) };
-    let mut command = format!("leaselab check {word} --profile {}", arguments.profile_of(scenario));
+    let set = arguments.invocation(scenario).changes();
+    let mut command = format!("leaselab check {word}{set} --profile {}", arguments.profile_of(scenario));
     if let Some(property) = arguments.property {
         command += &format!(" --property {property}");
     }

@@ -196,11 +196,15 @@ impl<'a> Work<'a> {
         Ok(Work { arguments, scenario, choices, variants, profile, is_replay, draws_moment, advice })
     }
 
-    /// Returns the warning for the longest io_timeout that is compared or suggested. `None`: it needs none.
+    /// Returns the warning with the lowest limit for an io_timeout that is compared or suggested. `None`: none needs one.
     fn io_timeout_warning(&self) -> Option<String> {
         let suggested = self.advice.as_ref().map(Advice::longest_suggested);
-        let longest = self.variants.iter().map(scripted::io_timeout).chain(suggested).max()?;
-        advice::warning(self.scenario, longest)
+        let compared = self.variants.iter().map(|variant| (variant, scripted::io_timeout(variant)));
+        let all = compared.chain(suggested.map(|io_timeout| (self.scenario, io_timeout)));
+        let warnings = all.filter_map(|(scenario, io_timeout)| {
+            Some((scripted::setting(scenario).watchdog as u32, advice::warning(scenario, io_timeout)?))
+        });
+        warnings.min().map(|(_, warning)| warning)
     }
 
     /// Returns the comparison before any run.
@@ -211,6 +215,9 @@ impl<'a> Work<'a> {
         let unjudged =
             scenarios::Gaps::of_unchecked_runs(scenario).filter(|_| is_own(scenario) && arguments.sweep.is_none());
         let is_safe = |advice: &&Advice| !is_open_to_newcomers(scenario, self.profile, advice.io_timeout);
+        let refused = advice.as_ref().filter(|advice| !is_safe(advice)).map(|advice| {
+            format!("No safe setting survives this outage: it needs an io_timeout of {} s.", advice.io_timeout)
+        });
         Comparison {
             scenario: scenario.name.clone(),
             profile: self.profile.id(),
@@ -225,6 +232,7 @@ impl<'a> Work<'a> {
                 text: advice::paragraph(advice, scenario, watchdog),
             }),
             warnings: of_timeouts
+                .chain(refused)
                 .chain(self.warnings_of_hazards())
                 .chain(scenario.without_effect())
                 .chain(advice::of_servers(scenario))

@@ -60,7 +60,7 @@ impl Gate {
     ///
     /// If there is nothing to test, or a source or a setting is invalid. A red gate is no error.
     pub fn run(&self) -> Result<Report, Error> {
-        self.report().map_err(Error)
+        super::with_own_stack(|| self.report())
     }
 
     fn report(&self) -> Result<Report, Misuse> {

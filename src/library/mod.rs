@@ -31,3 +31,12 @@ impl fmt::Debug for Error {
 }
 
 impl std::error::Error for Error {}
+
+/// Makes a report with as much stack as a command has. A test has a quarter of that, and is often not optimised.
+fn with_own_stack(report: impl FnOnce() -> Result<Report, Misuse> + Send) -> Result<Report, Error> {
+    let report = std::thread::scope(|scope| {
+        let thread = std::thread::Builder::new().stack_size(8 << 20).spawn_scoped(scope, || report().map(Box::new));
+        thread.expect("a thread can be started").join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    });
+    report.map(|report| *report).map_err(Error)
+}

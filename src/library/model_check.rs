@@ -4,10 +4,11 @@ use super::source::Given;
 use super::{Error, Report, Source};
 use crate::arguments::cores;
 use crate::harness::campaigns::Subject;
-use crate::harness::check::{self, SearchOptions};
+use crate::harness::check::{self, FileSubject, SearchOptions};
 use crate::harness::gate::checked::GateCheck;
 use crate::harness::gate::minimum::Findings;
 use crate::harness::supervisor::Unattended;
+use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::selection::{self, Kind};
 use scenarios::ProfileName;
@@ -68,7 +69,7 @@ impl ModelCheck {
     ///
     /// If the source is invalid, has only one host, or cannot run under the profile. A violation is no error.
     pub fn run(&self) -> Result<Report, Error> {
-        self.report().map_err(Error)
+        super::with_own_stack(|| self.report())
     }
 
     fn report(&self) -> Result<Report, Misuse> {
@@ -80,15 +81,21 @@ impl ModelCheck {
         let (options, mut findings) = (SearchOptions::of_check(self.jobs, self.max_bytes), Findings::default());
         let mut warnings: Vec<_> =
             selection::remarks(&worlds).chain(selection::left_out(&given.words, &worlds)).collect();
-        for scenario in &worlds {
-            let profile = self.profile.unwrap_or_else(|| scenario.usual_profile());
-            let subject = check::FileSubject::new(scenario, profile);
+        let subjects = worlds.iter().map(|it| FileSubject::new(it, self.profile.unwrap_or_else(|| it.usual_profile())));
+        // If no file has a world, the first search says why.
+        let has_world = subjects.clone().any(|subject| subject.without_worlds().is_none());
+        for subject @ FileSubject { scenario, profile, .. } in subjects {
+            if let Some(skipped) = subject.without_worlds().filter(|_| has_world) {
+                findings.without_worlds.push(skipped);
+                continue;
+            }
             let answer = subject.search(&options, &Unattended)?;
             if self.profile.or(scenario.profile).is_none()
                 && profile == ProfileName::Hardened
                 && answer.ruling == Ruling::Holds
             {
-                let releases = check::releases::not_proved(&subject, &options, &Unattended, true)?;
+                let releases =
+                    check::releases::not_proved(&subject, &Invocation::default(), &options, &Unattended, true)?;
                 warnings.extend(releases.iter().map(|release| format!("Only hardened is proved. {release}")));
             }
             findings.checked.push(GateCheck::of_search(Subject { scenario, profile }, answer));

@@ -67,9 +67,11 @@ fn a_path_with_slower_io_than_the_file_says_so() {
 
 #[test]
 fn a_takeover_has_the_timeouts_of_the_file_in_any_order_of_hosts() {
-    for (hosts, world) in
-        [("{}, { watchdog = 20 }", "B takes over from A"), ("{ watchdog = 20 }, {}", "A takes over from B")]
-    {
+    for (hosts, world) in [
+        ("{}, { watchdog = 20 }", "B takes over from A"),
+        ("{ watchdog = 20 }, {}", "A takes over from B"),
+        ("{}, {}, {}, { watchdog = 20 }", "D takes over from A"),
+    ] {
         let file = format!("host = [{hosts}]\nexpect.beyond = true\nrun.profile = 'sanlock_3_8_5'");
         assert_has(&run(&desk("timeouts", &file), "check all/my.toml", 1), &[&format!("I-EX {world}")]);
     }
@@ -87,7 +89,7 @@ fn an_expectation_hides_no_cut_search_no_other_violation_and_not_its_own_absence
     assert_has(&text, &["I-EX is violated"]);
     let file = "cluster.hosts = 2\nexpect.hardened.I-EX = 0";
     let text = run(&desk("absent", file), "check all/my.toml", 0);
-    assert_has(&text, &["none reaches the expected I-EX", "`leaselab simulate` runs all of it"]);
+    assert_has(&text, &["none reaches the expected I-EX", "`leaselab simulate`, which uses the whole file"]);
 }
 
 #[test]
@@ -111,10 +113,57 @@ fn a_gate_and_a_folder_derive_worlds_only_on_request() {
     let file = "cluster.hosts = 2\nrun = { profile = 'sanlock_3_8_5', duration = '60s' }\nworkload.style = 'failover'";
     let folder = desk("request", file);
     run(&folder, "gate all --quick", 0);
-    assert_has(&run(&folder, "gate all --quick --derive-worlds", 1), &["leaselab check all/my.toml"]);
+    assert_has(&run(&folder, "gate all --quick --derive-worlds --junit j.xml", 1), &["leaselab check all/my.toml"]);
+    assert_has(&read(&folder.join("j.xml")), &["name=\"my\"", "name=\"my-worlds\""]);
     assert_misuse(&leaselab_in(&folder, "check all"), &["--derive-worlds"]);
     run(&folder, "check all --derive-worlds", 1);
     assert!(!leaselab::ModelCheck::new(folder.join("all/my.toml")).run().unwrap().is_green());
+}
+
+#[test]
+fn the_command_that_repeats_a_derived_world_has_the_settings() {
+    let file = "cluster.hosts = 2\nrun = { profile = 'sanlock_3_8_5', duration = '60s' }\nworkload.style = 'failover'";
+    let (folder, again) = (desk("set", file), "check all/my.toml --set io_timeout=7 --profile sanlock_3_8_5");
+    assert_has(&run(&folder, "gate all --quick --derive-worlds --set io_timeout=7", 1), &[again]);
+    assert_has(&run(&folder, &format!("{again} --trace my.trace"), 1), &[again]);
+    assert_has(&read(&folder.join("my.trace")), &["io_timeout = 7"]);
+}
+
+#[test]
+fn a_file_without_worlds_is_named_by_the_gate_and_by_the_library() {
+    let folder = desk("one-host", "cluster.hosts = 1\nrun.duration = '60s'");
+    let warning = "my (hardened) was not model-checked: no two hosts";
+    assert_has(&run(&folder, "gate all --quick --derive-worlds", 0), &[warning]);
+    let check = || leaselab::ModelCheck::new(folder.join("all")).derive_worlds().run();
+    assert!(check().is_err());
+    std::fs::write(folder.join("all/two.toml"), "cluster.hosts = 2\nrun.profile = 'sanlock_3_8_5'").unwrap();
+    assert_has(&check().unwrap().warnings().join("\n"), &[warning]);
+}
+
+#[test]
+fn a_search_that_may_have_missed_two_owners_says_so() {
+    let folder = desk("sampled", "run.profile = 'sanlock_5_1'\ncluster = { hosts = 2, io_timeout = 41 }");
+    let text = run(&folder, "check all/my.toml --property I-EX", 0);
+    assert_has(&text, &["a takeover was only sampled", "io_timeout 41 is not safe"]);
+    assert_misuse(&leaselab_in(&folder, "check all/my.toml --root-causes"), &["expected a [check] part"]);
+    let world = "run.profile = 'sanlock_3_8_5'\ncluster.hosts = 2\ncheck = { world = 'ballots', acquires = 2 }\n\
+                 disk.sector = 4096\nfaults.torn = {}\nresource = [{ num_hosts = 2 }]\nexpect.sanlock_3_8_5 = 'violated I-AGREE'";
+    assert_has(&run(&desk("lesser", world), "gate all", 0), &["To search on for two owners"]);
+}
+
+#[test]
+fn a_world_has_the_faults_of_its_file_or_names_the_difference() {
+    let check = |faults: &str| {
+        let file = format!("run.profile = 'sanlock_3_8_5'\ncluster.hosts = 2\n{faults}");
+        run(&desk("difference", &file), "check all/my.toml --property I-EX", 1)
+    };
+    assert_has(&check("faults.split-read.lasts = '15s'"), &["Two hosts"]);
+    assert_has(&check("faults.writes-fail = {}"), &["more than the file allows", "a read that fails"]);
+    let file = "cluster.hosts = 2\nexpect.beyond = true\nfaults.late-write = {}\n[[event]]\nat = '59s'\nhost = 'A'\n\
+                do = 'io'\nio = 'write'\narea = 'delta'\neffect = '1s'\nanswer = '10ms'\ntwice = true";
+    let scenario = scenarios::Scenario::parse("my", "my.toml", file).unwrap();
+    let unused = DerivedWorlds::of(&scenario, scenario.usual_profile()).unwrap().unused;
+    assert!(unused.iter().any(|line| line == "[faults.late-write]"), "{unused:?}");
 }
 
 #[test]

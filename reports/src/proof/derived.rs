@@ -68,6 +68,10 @@ pub struct Derivation {
     pub path_needs: Option<Vec<String>>,
     /// The ids of the rules whose violation the file expects, if no search has found any.
     pub not_found: Vec<&'static str>,
+    /// Whether a takeover was only sampled, and no search has found two owners.
+    pub has_unproved_timeouts: bool,
+    /// The warning about timeouts that are known to allow two owners, if no search has found them.
+    pub unsafe_settings: Option<String>,
 }
 
 impl Derivation {
@@ -107,6 +111,12 @@ impl Derivation {
         let mut text = String::new();
         if !self.unused.is_empty() {
             let _ = writeln!(text, "Of the file, no world uses: {}.", self.unused.join("; "));
+        }
+        if self.has_unproved_timeouts {
+            text += "Warning: a takeover was only sampled, so nothing is proved about the file's timeouts.\n";
+        }
+        if let Some(warning) = &self.unsafe_settings {
+            let _ = writeln!(text, "{warning}");
         }
         if !self.not_found.is_empty() {
             let rules = self.not_found.join(", ");

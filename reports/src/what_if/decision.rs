@@ -178,10 +178,8 @@ impl Comparison {
     /// Whether a column has shown more split brain than another. The difference need not be clear: a split brain is
     /// often too rare for that, and a single one can destroy data.
     pub(super) fn has_more_split_brain(&self, column: &Column) -> bool {
-        self.telling_columns().any(|other| {
-            other.split_brains.value < column.split_brains.value
-                || other.two_owners_seconds.value < column.two_owners_seconds.value
-        })
+        let amount = |column: &Column| (column.two_owners_seconds.value, column.split_brains.value);
+        self.telling_columns().any(|other| amount(other) < amount(column))
     }
 
     /// Takes the calculated advice back if the runs speak against it: a column has more split brain, and no safer

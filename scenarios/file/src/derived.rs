@@ -1,7 +1,7 @@
 //! Derives small worlds from an ordinary scenario, so that the model checker can search the file that the simulator runs.
 //!
 //! Each world is a scenario with `[check]`, made as a text. So the trace of a path needs nothing else. The worlds have
-//! the file's first lease, its first hosts and its faults. A fault of an event counts like a random one.
+//! the file's first lease, some of its hosts and its faults. A fault of an event counts like a random one.
 
 mod asked;
 mod lines;
@@ -97,17 +97,33 @@ fn has_takeover(scenario: &Scenario) -> bool {
 }
 
 impl Source<'_> {
-    /// Returns a takeover for each ordered pair of the first hosts, but only one for pairs with equal settings.
+    /// Returns all that a takeover takes from a pair of hosts, but for their labels.
+    fn settings(&self, pair: [usize; 2]) -> (u64, [Table; 2]) {
+        let shape = WorldShape::Takeover(pair);
+        let mut hosts = pair.map(|host| self.host(host, shape));
+        hosts.iter_mut().for_each(|host| _ = host.remove("label"));
+        (self.tick(shape), hosts)
+    }
+
+    /// Returns a takeover for each ordered pair of hosts, but only one for pairs with equal settings.
     fn takeovers(&self) -> Vec<WorldShape> {
-        let hosts = 0..if has_takeover(self.scenario) { self.scenario.hosts.len().min(HOSTS_MAX) } else { 0 };
+        if !has_takeover(self.scenario) {
+            return Vec::new();
+        }
+        // A third host with the same settings gives no new pair.
+        let mut hosts = Vec::new();
+        for host in 0..self.scenario.hosts.len() {
+            let settings = self.settings([host; 2]);
+            if hosts.iter().filter(|(_, other)| *other == settings).count() < 2 {
+                hosts.push((host, settings));
+            }
+        }
         let (mut shapes, mut seen) = (Vec::new(), Vec::new());
-        for pair in hosts.clone().flat_map(|owner| hosts.clone().map(move |other| [owner, other])) {
-            let shape = WorldShape::Takeover(pair);
-            let mut settings = pair.map(|host| self.host(host, shape));
-            settings.iter_mut().for_each(|host| _ = host.remove("label"));
+        for pair in hosts.iter().flat_map(|(owner, _)| hosts.iter().map(|(other, _)| [*owner, *other])) {
+            let settings = self.settings(pair);
             if pair[0] != pair[1] && !seen.contains(&settings) {
                 seen.push(settings);
-                shapes.push(shape);
+                shapes.push(WorldShape::Takeover(pair));
             }
         }
         shapes

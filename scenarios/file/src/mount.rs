@@ -37,7 +37,8 @@ pub struct Mount {
     has_threads: bool,
     /// The keys `failed_writes` and `grace`, whether or not they fit the other options.
     keeps_failed_writes: bool,
-    grace: Option<Range>,
+    /// The ends of its range, in whole seconds. A scenario has room for each possible mount, and is moved on the stack.
+    grace: [u16; 2],
 }
 
 impl Mount {
@@ -53,7 +54,7 @@ impl Mount {
             server: Server::Unreachable,
             has_threads: false,
             keeps_failed_writes: false,
-            grace: None,
+            grace: [0; 2],
         }
     }
 
@@ -109,8 +110,8 @@ impl Mount {
 
     /// Returns for how long after the end of a cut a host cannot open a file. `None`: there is no grace period.
     pub fn wait_to_open(self) -> Option<Range> {
-        let grace = self.grace.filter(|grace| grace.high > 0 && self.can_have_grace())?;
-        Some(Range { high: grace.high + OPEN_RETRY_MICROS, ..grace })
+        let [low, high] = self.grace.map(|seconds| u64::from(seconds) * 10 * TENTH);
+        (high > 0 && self.can_have_grace()).then_some(Range { low, high: high + OPEN_RETRY_MICROS })
     }
 
     pub(crate) fn can_have_grace(self) -> bool {
@@ -139,7 +140,14 @@ impl Mount {
         let server = table.word("server", &servers)?.map_or(Server::Unreachable, |found| found.value);
         let has_threads = table.word("io", &[("native", false), ("threads", true)])?.is_some_and(|found| found.value);
         let failed_writes = table.word("failed_writes", &[("vanish", false), ("land", true)])?;
-        let grace = table.durations("grace")?.map(|found| found.value);
+        let mut grace = [0; 2];
+        if let Some(found) = table.durations("grace")? {
+            let ends = [found.value.low, found.value.high].map(|micros| u16::try_from(micros.div_ceil(10 * TENTH)));
+            let [Ok(low), Ok(high)] = ends else {
+                return Err(table.error(found.at, "grace", "at most 18 hours", "more"));
+            };
+            grace = [low, high];
+        }
         let Some((key, at)) = stated else { return Ok(None) };
         if !is_nfs {
             return Err(table.error(at, key, "kind = \"nfs\"", "another kind"));

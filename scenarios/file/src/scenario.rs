@@ -571,11 +571,11 @@ impl Scenario {
             || self.script.iter().any(|event| {
                 matches!(event.command, Command::Admin(_) | Command::Ask(..) | Command::Fault(Fault::Used))
             });
+        // The manager starts a VM without a lease only on a host that has joined the first lockspace.
         let is_needed = |lockspace: u8| {
             self.resources.iter().any(|resource| resource.lockspace == lockspace)
-|| self.indices.iter().any(|index| index.lockspace == lockspace)
-// The manager starts a VM without a lease only on a host that has joined the first lockspace.
-|| lockspace == 0 && self.vms.iter().any(|vm| vm.lease.is_none())
+                || self.indices.iter().any(|index| index.lockspace == lockspace)
+                || lockspace == 0 && self.vms.iter().any(|vm| vm.lease.is_none())
         };
         let mut lockspaces = (0..).zip(&self.lockspaces).filter(|(_, plan)| usize::from(plan.storage) == storage);
         self.vms.iter().any(|vm| usize::from(vm.storage) == storage)

@@ -73,7 +73,8 @@ impl GateCheck<'_> {
                 let is_only_rule =
                     answer.as_ref().is_some_and(|answer| answer.proof.rules == [Property::Exclusion.id()]);
                 let only = if is_only_rule { " --property I-EX" } else { "" };
-                format!("leaselab check {} --profile {profile}{only}{mutant_option}", word(scenario))
+                let words = if scenario.check.is_some() { word(scenario) } else { invocation.words(scenario) };
+                format!("leaselab check {words} --profile {profile}{only}{mutant_option}")
             }
             _ if lacks_expected_violation(judged) => {
                 format!("leaselab simulate {} --profile {profile}{mutant_option}", invocation.words(scenario))

@@ -6,8 +6,15 @@ use scenarios::Scenario;
 use tune::hazard::{Hazard, has_hasty_newcomers};
 use tune::scripted;
 
-/// A sweep of one of these settings is about a hazard itself, even if the file has it already.
-const CAUSES: [&str; 6] = ["io_timeout", "watchdog", "kill_grace", "no_path_retry", "timeo", "retrans"];
+/// Returns the settings that decide about a hazard. A sweep of one is about that hazard, even if the file has it already.
+fn causes(hazard: Hazard) -> &'static [&'static str] {
+    match hazard {
+        Hazard::LongGrace => &["kill_grace", "watchdog"],
+        Hazard::ShortWatchdog => &["watchdog"],
+        Hazard::Newcomer => &["io_timeout", "watchdog"],
+        _ => &["io_timeout", "watchdog", "no_path_retry", "timeo", "retrans"],
+    }
+}
 
 impl Work<'_> {
     /// Returns the hazards that speak against a variant.
@@ -18,13 +25,16 @@ impl Work<'_> {
 
     /// Returns those that the file has anyway, and that no choice is about or removes.
     fn common_hazards(&self) -> Vec<Hazard> {
-        let is_about_them = match self.arguments.sweep {
-            Some(_) => CAUSES.iter().any(|key| is_swept(self.choices[0], key)),
-            None => self.choices.iter().any(|choice| choice.value("no_path_retry").is_some()),
+        let is_chosen = |key: &&str| match self.arguments.sweep {
+            Some(_) => is_swept(self.choices[0], key),
+            None => *key == "no_path_retry" && self.choices.iter().any(|choice| choice.value(key).is_some()),
         };
         let all_have =
             |it: &Hazard| self.variants.iter().all(|variant| Hazard::all_of(variant, self.profile).contains(it));
-        Hazard::all_of(self.scenario, self.profile).into_iter().filter(|it| !is_about_them && all_have(it)).collect()
+        Hazard::all_of(self.scenario, self.profile)
+            .into_iter()
+            .filter(|it| !causes(*it).iter().any(is_chosen) && all_have(it))
+            .collect()
     }
 
     pub(super) fn warnings_of_hazards(&self) -> Vec<String> {

@@ -4,7 +4,8 @@
 //! rule alone. All bounds are numbers of states, and one thread searches, so the answer is the same on each machine.
 
 use super::path_needs;
-use super::search::{Answer, CheckerChoice, STATERIGHT_MEMORY, SearchOptions, Subject, search, watched};
+use super::search::{Answer, CheckerChoice, STATERIGHT_MEMORY, SearchOptions, Subject, search};
+use super::spaces::watched;
 use crate::harness::supervisor::Supervisor;
 use crate::misuse::Misuse;
 use lease_core::mutants::Mutant;
@@ -13,6 +14,7 @@ use model::checker::search::{Order, Stop};
 use model::history::Property;
 use reports::proof::{Derivation, WorldExtent, WorldSearch};
 use reports::results::Expectation;
+use reports::scope::Skipped;
 use scenarios::{CheckPlan, DerivedWorlds, ProfileName, Scenario, WorldShape};
 
 /// A scenario with or without `[check]`, and the choices that a [`Subject`] has.
@@ -25,8 +27,6 @@ pub(crate) struct FileSubject<'a> {
     /// The names of the reductions that are switched off.
     pub(crate) reductions: &'a [String],
 }
-
-pub(crate) const NO_CONTEST: &str = "no two hosts ask for a lease";
 
 /// Returns the most states of a search. With these, all searches of a file stay within 1 GiB.
 fn states_max(shape: WorldShape) -> u64 {
@@ -46,9 +46,11 @@ impl<'a> FileSubject<'a> {
         FileSubject { scenario, profile, mutant: None, only: None, reductions: &[] }
     }
 
-    /// Whether worlds can be derived.
-    pub(crate) fn has_contest(&self) -> bool {
-        self.scenario.hosts.len() > 1 && self.profile != ProfileName::WithoutLeases
+    /// Returns the reason if the file has no world, and none can be derived.
+    pub(crate) fn without_worlds(&self) -> Option<Skipped> {
+        let has_contest = self.scenario.hosts.len() > 1 && self.profile != ProfileName::WithoutLeases;
+        (self.scenario.check.is_none() && !has_contest)
+            .then(|| Skipped::new(self.scenario, self.profile, "no two hosts ask for a lease".to_owned()))
     }
 
     /// Searches the file's own world, or else the derived ones.
@@ -89,6 +91,7 @@ fn search_derived(
     let FileSubject { scenario, profile, mut only, .. } = *file;
     let derived = worlds_of(scenario, profile)?;
     let (mut all, mut deciding) = (Derivation::default(), None::<Answer>);
+    let mut has_sampled_takeover = false;
     let mut worlds = derived.worlds.iter().peekable();
     while let Some((shape, world)) = worlds.peek().copied() {
         let mut plan = file.plan_of(world)?;
@@ -112,7 +115,9 @@ fn search_derived(
             let deep = SearchOptions { order: Order::DepthFirst, checker: CheckerChoice::Own, ..options.clone() };
             answer = search(&subject, &deep, supervisor)?;
         }
-        all.searches.push(row_of(&answer, (*shape, world), only));
+        let row = row_of(&answer, (*shape, world), only);
+        has_sampled_takeover |= matches!(shape, WorldShape::Takeover(_)) && row.extent == WorldExtent::Sampled;
+        all.searches.push(row);
         let goes_on = answer.has_lesser_violation() && only.is_none();
         let is_last = !goes_on
             && (answer.judged.property.is_some() || matches!(answer.stopped, Some(Stop::Interrupted | Stop::Memory)));
@@ -144,6 +149,10 @@ fn search_derived(
         let expected = scenario.expected(profile).witnesses().iter().map(|witness| witness.property);
         all.not_found = expected.filter(was_sought).map(Property::id).collect();
         answer.judged.why += &all.summary();
+    }
+    if !answer.has_two_owners() {
+        all.has_unproved_timeouts = has_sampled_takeover;
+        all.unsafe_settings = reports::tested::unsafe_settings(scenario, profile);
     }
     all.unused = derived.unused;
     // Those sentences are about the derived text, which the user has not written.

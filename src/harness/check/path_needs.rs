@@ -17,7 +17,8 @@ struct PathFaults {
     issued: BTreeMap<(Host, IoId), (Instant, bool)>,
     /// Of a read and of a write, in microseconds of the world. One that has not ended counts, too.
     slowest_io: [u64; 2],
-    has_error: bool,
+    /// Of a read and of a write.
+    has_error: [bool; 2],
     has_crash: bool,
     has_stall: bool,
 }
@@ -34,8 +35,8 @@ impl Sink for PathFaults {
             Event::Aborted { host, io, .. } => _ = self.issued.remove(&(*host, *io)),
             Event::Down { host, .. } | Event::DaemonDown { host } => self.issued.retain(|(other, _), _| other != host),
             Event::Completed { host, io, completion, ending, .. } => {
-                self.issued.remove(&(*host, *io));
-                self.has_error |=
+                let is_write = self.issued.remove(&(*host, *io)).is_none_or(|(_, is_write)| is_write);
+                self.has_error[usize::from(is_write)] |=
                     matches!(completion, Completion::Failed(errno) if *errno != MISCOMPARE) && ending.stray().is_none();
             }
             Event::Chosen(Action::PowerLoss { .. }) => self.has_crash = true,
@@ -56,9 +57,10 @@ pub(super) fn beyond_file(trace: &Trace, file: &DerivedWorlds) -> Vec<String> {
     let slower = slower.map(|((io, took), _)| format!("a {io} that takes {}", length(took * tick)));
     let lacks = |faults: &[Fault]| !faults.iter().any(|fault| file.faults.contains(fault));
     let all = [
+        (path.has_error[0] && lacks(&[IoError, LostAnswer, PathFails, ReadsFail, Revoke]), "a read that fails"),
         (
-            path.has_error && lacks(&[IoError, LostAnswer, Torn, TornInside, PathFails, ReadsFail, WritesFail, Revoke]),
-            "an I/O error",
+            path.has_error[1] && lacks(&[IoError, LostAnswer, Torn, TornInside, PathFails, WritesFail, Revoke]),
+            "a write that fails",
         ),
         (path.has_crash && lacks(&[PowerLoss, Fence, Reinstall]), "a power loss"),
         (path.has_stall && lacks(&[DaemonStall, WdmdStall, HostPause, ClockStop]), "a stall"),

@@ -4,8 +4,8 @@ use super::FileSubject;
 use super::search::{CheckerChoice, SearchOptions, search};
 use crate::harness::origin::is_own;
 use crate::harness::supervisor::Supervisor;
+use crate::invocation::Invocation;
 use crate::misuse::Misuse;
-use crate::selection::word;
 use model::checker::search::Order;
 use model::history::Property;
 use reports::proof::OtherRelease;
@@ -16,6 +16,7 @@ use scenarios::{CheckPlan, ProfileName};
 /// the results that the catalogue states count.
 pub(crate) fn not_proved(
     subject: &FileSubject<'_>,
+    invocation: &Invocation,
     options: &SearchOptions,
     supervisor: &dyn Supervisor,
     may_search: bool,
@@ -24,7 +25,7 @@ pub(crate) fn not_proved(
     let option = only.map(|property| format!(" --property {property}")).unwrap_or_default();
     let mut releases = Vec::new();
     for profile in [ProfileName::Sanlock385, ProfileName::Sanlock51] {
-        let command = format!("leaselab check {} --profile {profile}{option}", word(scenario));
+        let command = format!("leaselab check {} --profile {profile}{option}", invocation.words(scenario));
         let is_stated = scenario.check.is_some()
             && !is_own(scenario)
             && only.is_none()

@@ -5,33 +5,24 @@
 //! leaselab's own checker can search each space.
 
 use super::memory;
+use super::spaces::{AnySpace, with_space};
 use super::stuck::StuckStates;
 use crate::harness::origin::is_own;
 use crate::harness::stopwatch::Stopwatch;
 use crate::harness::supervisor::{Supervisor, Update};
 use crate::misuse::Misuse;
 use lease_core::mutants::Mutant;
-use model::checker::ballots::Ballots;
-use model::checker::cluster::Cluster;
 use model::checker::contender::Contender;
 use model::checker::faults::PlannedFault;
-use model::checker::lvm::Lvm;
 use model::checker::plan::Plan;
-use model::checker::pool::Pool;
 use model::checker::search::{OnProgress, Options, Order, Outcome, Path, Progress, Stop};
-use model::checker::timed::Timed;
 use model::checker::{Finding, FollowError, Searched as Whole, Space, stateright};
 use model::history::Property;
 use reports::proof::{Checker, Proof, describe_cluster};
-use reports::results::CheckResult;
+use reports::results::{CheckResult, Expectation};
 use reports::searched::{Owners, Search, SearchExtent, Searched};
 use reports::story::Story;
-use scenarios::{
-    Case, CheckPlan, Claim, Expected, Followed, Gaps, ProfileName, Ruling, Scenario, Trace, all_quietly, follow_to,
-};
-use std::convert::Infallible;
-use std::io;
-use std::net::SocketAddr;
+use scenarios::{Case, CheckPlan, Claim, Expected, Followed, Gaps, ProfileName, Ruling, Scenario, Trace, follow_to};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -189,6 +180,16 @@ impl Answer {
         self.judged.property.as_deref().and_then(Property::from_id).is_some_and(|broken| broken != Property::Exclusion)
     }
 
+    /// Returns a warning if a user's world has passed by a lesser violation that it expects. Such a world may be endless
+    /// behind that violation, so only the user can ask for more.
+    pub(crate) fn untested_owners(&self, world: &Scenario) -> Option<&'static str> {
+        let may_hide_them = self.has_lesser_violation() && self.proof.rules.contains(&Property::Exclusion.id());
+        (may_hide_them && world.check.is_some() && is_own(world) && self.judged.standing == Expectation::Expected).then_some(
+            "Warning: the search has ended at the expected violation. To search on for two owners, give `leaselab check` \
+             the option --property I-EX.",
+        )
+    }
+
     pub(crate) fn has_two_owners(&self) -> bool {
         self.judged.property.as_deref() == Some(Property::Exclusion.id())
     }
@@ -256,107 +257,6 @@ pub(crate) fn search(
         AnySpace::Pool(space) => search_space(space, stateright::run, subject, case, search_options, supervisor),
         AnySpace::Lvm(space) => search_space(space, stateright::run, subject, case, search_options, supervisor),
     })
-}
-
-/// Serves stateright's Explorer, a web page to browse a state space. Returns only if it fails: the outer error is a bad
-/// scenario, the inner error a bad address.
-pub(crate) fn serve(subject: &Subject<'_>, address: SocketAddr) -> Result<io::Result<Infallible>, Misuse> {
-    with_space(subject, |space, _| match space {
-        AnySpace::Ballots(space) => stateright::serve(space, address),
-        AnySpace::Timed(space) => stateright::serve(space, address),
-        AnySpace::Contender(space) => stateright::serve(space, address),
-        AnySpace::Cluster(space) => stateright::serve(space, address),
-        AnySpace::Pool(space) => stateright::serve(space, address),
-        AnySpace::Lvm(space) => stateright::serve(space, address),
-    })
-}
-
-/// A state space of any of the kinds that the checker has.
-enum AnySpace {
-    /// Ballots for a lease, without time.
-    Ballots(Arc<Ballots>),
-    /// Host ids, leases or virtual machines, with time.
-    Timed(Arc<Timed>),
-    /// A host that waits for an owner.
-    Contender(Arc<Contender>),
-    /// Virtual machines and their manager, without leases.
-    Cluster(Arc<Cluster>),
-    /// oVirt's pool manager and its tasks.
-    Pool(Arc<Pool>),
-    /// A shared volume group.
-    Lvm(Arc<Lvm>),
-}
-
-/// Builds the state space of a subject, and calls `work` with the space and the case (the cluster that the scenario
-/// describes). Fails if the scenario does not allow this profile or is invalid.
-fn with_space<R>(subject: &Subject<'_>, work: impl FnOnce(AnySpace, &Case<'_>) -> R) -> Result<R, Misuse> {
-    let Subject { scenario, plan, profile, mutant, only } = subject;
-    // A scenario with a state space contains no ranges, so the seed does not matter.
-    let case = Case { wanted: *only, ..Case::new(scenario, *profile, 0).with(*mutant) };
-    let bad = |what: String| Misuse::new(format_args!("{}: {what}", scenario.file));
-    if !scenario.can_run_under(*profile) {
-        let possible = scenario.profiles().map(ProfileName::id).collect::<Vec<_>>().join(" or ");
-        return Err(bad(format!("expected --profile {possible} for this world, found {profile}")));
-    }
-    case.setup.check(&case.limits).map_err(bad)?;
-    let is_timed = matches!(plan.plan, Plan::HostIds(_) | Plan::Leases(_) | Plan::Machines(_));
-    let of_disk = case.setup.disks[0].sector_size;
-    let of_area = case.setup.lockspaces.first().map_or(of_disk, |lockspace| lockspace.geometry.sector());
-    if is_timed && scenario.contender().is_none() && of_area != of_disk {
-        return Err(bad(format!("expected the disk's sector ({of_disk}) in a world with time, found {of_area}")));
-    }
-    // These worlds take a silent owner for dead, and would report that it goes on.
-    let goes_on_unwatched =
-        || !scenario.lockspaces[0].format.has_timeout() && scenario.hosts.iter().any(|host| !host.join_watchdog);
-    if matches!(plan.plan, Plan::Leases(_) | Plan::Machines(_)) && scenario.contender().is_none() && goes_on_unwatched()
-    {
-        return Err(bad(
-            "expected world = \"contender\" for leases without timeout and watchdog, found another".to_owned()
-        ));
-    }
-    let setup = Arc::new(case.setup.clone());
-    // A panic of the engine is a finding of the search, so it is not printed.
-    all_quietly(|| {
-        let timed = |space: Timed| AnySpace::Timed(Arc::new(space.watching(*only)));
-        let space = match (scenario.contender(), plan.plan) {
-            (Some(plan), _) => AnySpace::Contender(Arc::new(Contender::new(&setup, plan).watching(*only))),
-            (_, Plan::Ballots(plan)) => AnySpace::Ballots(Arc::new(
-                Ballots::with_options(setup, plan, scenario.ballot_options()).map_err(bad)?.watching(*only),
-            )),
-            (_, Plan::HostIds(plan)) => timed(Timed::host_ids(setup, plan)),
-            (_, Plan::Leases(plan)) => timed(Timed::leases(setup, plan)),
-            (_, Plan::Machines(plan)) => timed(Timed::machines(setup, plan, scenario.behaviours.libvirt(*profile))),
-            (_, Plan::Pool(plan)) => AnySpace::Pool(Arc::new(Pool::new(setup, plan).map_err(bad)?.watching(*only))),
-            (_, Plan::Lvm(plan)) => AnySpace::Lvm(Arc::new(
-                Lvm::of_release(setup, plan, scenario.lvm.release).map_err(bad)?.watching(*only),
-            )),
-            (_, Plan::Cluster(plan)) => AnySpace::Cluster(Arc::new(Cluster::new(setup, plan).watching(*only))),
-        };
-        let watched = space.watched();
-        if let Some(only) = only.filter(|only| !watched.contains(only)) {
-            let ids = watched.iter().map(|property| property.id()).collect::<Vec<_>>().join(", ");
-            return Err(bad(format!("expected a --property that this world can break ({ids}), found {only}")));
-        }
-        Ok(work(space, &case))
-    })
-}
-
-/// Returns the properties that the subject's world can violate.
-pub(super) fn watched(subject: &Subject<'_>) -> Result<&'static [Property], Misuse> {
-    with_space(&Subject { only: None, ..*subject }, |space, _| space.watched())
-}
-
-impl AnySpace {
-    fn watched(&self) -> &'static [Property] {
-        match self {
-            AnySpace::Ballots(space) => space.watched(),
-            AnySpace::Timed(space) => space.watched(),
-            AnySpace::Contender(space) => space.watched(),
-            AnySpace::Cluster(space) => space.watched(),
-            AnySpace::Pool(space) => space.watched(),
-            AnySpace::Lvm(space) => space.watched(),
-        }
-    }
 }
 
 /// stateright's search of one kind of space.

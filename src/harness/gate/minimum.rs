@@ -22,6 +22,7 @@ use model::checker::search::{Order, Stop};
 use model::excuse::Excused;
 use model::history::Property;
 use reports::results::{CampaignVerdict, CheckResult, Counts, Expectation};
+use reports::scope::Skipped;
 use reports::{faults, verdict};
 use scenarios::conversations::{
     Conversation, Different, broken_timelines_in, conversations, conversations_of_sanlock_5,
@@ -81,6 +82,8 @@ pub(crate) struct Findings<'a> {
     pub(crate) sequences: Vec<u64>,
     /// The worlds whose searches have ended at the gate's bound, without a violation.
     pub(crate) bounded_searches: Vec<Subject<'a>>,
+    /// The scenarios from which worlds were to be derived, and cannot be.
+    pub(crate) without_worlds: Vec<Skipped>,
     /// An undecided result for each subject and trace that an interrupt or `fail_fast` has left without a verdict.
     pub(crate) unfinished: Vec<CheckResult>,
 }
@@ -104,7 +107,13 @@ impl<'a> Findings<'a> {
                 }
             }
         }
+        for Skipped { scenario, profile, why, .. } in &self.without_worlds {
+            lines.push(format!("{} ({profile}) was not model-checked: {why}.\n", shown(scenario)));
+        }
         for check in &self.checked {
+            if let Some(warning) = check.answer.as_ref().and_then(|answer| answer.untested_owners(check.scenario)) {
+                lines.push(format!("{}: {warning}\n", shown(&check.scenario.name)));
+            }
             if let Some(derived) = check.answer.as_ref().and_then(|answer| answer.proof.derived.as_ref()) {
                 lines.extend(
                     derived.warnings().lines().map(|line| format!("{}: {line}\n", shown(&check.scenario.name))),
@@ -136,8 +145,7 @@ impl<'a> Findings<'a> {
     pub(crate) fn unused_settings(&self, invocation: &Invocation) -> Option<&'static str> {
         let has_fixed_settings = !self.bounded_searches.is_empty()
             || self.checked.iter().any(|check| check.scenario.check.is_some() || check.retested.is_some());
-        (invocation.settings.is_some() && has_fixed_settings)
-            .then_some("--set does not change recorded runs and model checking, which keep their own settings.")
+        (invocation.settings.is_some() && has_fixed_settings).then_some(crate::settings::SettingOptions::UNUSED)
     }
 
     /// Adds the verdicts of these traces.
@@ -471,9 +479,15 @@ impl<'a, 'b> Gate<'a, 'b> {
     }
 
     fn check_derived(&mut self, subject: Subject<'a>) -> Result<(), Misuse> {
-        let file = check::FileSubject::new(subject.scenario, subject.profile);
-        if file.has_contest() {
-            let answer = file.search(&search_options(1), self.supervisor)?;
+        let mutant = self.options.mutant_of(subject.profile).filter(|mutant| mutant.is_in_small_worlds());
+        let file = check::FileSubject { mutant, ..check::FileSubject::new(subject.scenario, subject.profile) };
+        if let Some(skipped) = file.without_worlds() {
+            self.findings.without_worlds.push(skipped);
+        } else {
+            let mut answer = file.search(&search_options(1), self.supervisor)?;
+            // The campaign has the plain name, and a CI server tells tests apart by their names.
+            answer.judged.scenario += "-worlds";
+            answer.proof.scenario.clone_from(&answer.judged.scenario);
             self.store_verdict(GateCheck::of_search(subject, answer));
         }
         Ok(())

@@ -14,14 +14,9 @@ use inputs::boot::USUAL_WATCHDOG;
 /// The longest io_timeout that is recommended, in seconds. With it, a takeover already needs nine minutes.
 pub const IO_TIMEOUT_MAX: u32 = 60;
 
-/// Returns [`warning_with`] for the default watchdog timeout.
-pub fn warning(io_timeout: u32) -> Option<String> {
-    warning_with(io_timeout, USUAL_WATCHDOG.into())
-}
-
 /// Returns the warning that must accompany an io_timeout with this watchdog timeout, unless lvmlockd is the only
 /// client. Both are in seconds. `None`: it needs none.
-pub fn warning_with(io_timeout: u32, watchdog: f64) -> Option<String> {
+pub fn warning(io_timeout: u32, watchdog: f64) -> Option<String> {
     newcomer_needs_no_fault(io_timeout.into(), watchdog as u64).then(|| {
         let longest = Setting { io_timeout: io_timeout.into(), watchdog }.longest_for_newcomers();
         let is_usual = watchdog == f64::from(USUAL_WATCHDOG);

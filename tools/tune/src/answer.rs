@@ -390,7 +390,7 @@ impl Answer {
 
     /// Returns the warning that an io_timeout needs with the watchdog timeout of this answer.
     pub fn warning_for(&self, io_timeout: u32) -> Option<String> {
-        crate::advice::warning_with(io_timeout, self.current_row().setting.watchdog)
+        crate::advice::warning(io_timeout, self.current_row().setting.watchdog)
     }
 
     /// States the watchdog timeout before the change, in seconds, and rewords the reason for it.

@@ -56,7 +56,7 @@ impl Hazard {
             Hazard::ShortWatchdog => "the watchdog can reset a healthy host",
             Hazard::LongWait => "I/O waits so long that a long outage can reset hosts",
             Hazard::LateWrite => "the write of a killed VM can wait until another host runs that VM",
-            Hazard::LongGrace => "the watchdog can reset a host before sanlock sends SIGKILL",
+            Hazard::LongGrace => "the watchdog can reset a host before sanlock sends SIGKILL at the end of kill_grace",
         }
     }
 }

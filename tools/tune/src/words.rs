@@ -2,7 +2,7 @@
 //!
 //! The length of an outage is known only as a range.
 
-use crate::advice::{Advice, limit, survives, warning_with};
+use crate::advice::{Advice, limit, survives, warning};
 use crate::answer::{Answer, IO_TIMEOUTS, LATENCY_MARGIN, Outages, YEAR, poisson};
 use crate::evidence::{Clock, Outage};
 use crate::formulas::Setting;
@@ -317,7 +317,7 @@ pub fn timeout_warning(answer: &Answer, outages: &Outages) -> Option<String> {
     let all = shown.chain(suggested).chain(answer.recommended).chain([answer.current.seconds]);
     let knows_release = answer.plan.is_some() && answer.statement.is_some_and(|stated| !stated.is_release_assumed);
     let longest = all.max().filter(|_| !answer.is_for_lvm && !knows_release)?;
-    answer.warning_for(longest).or_else(|| warning_with(answer.current.seconds, answer.watchdog_today))
+    answer.warning_for(longest).or_else(|| warning(answer.current.seconds, answer.watchdog_today))
 }
 
 /// Warns that sanlock 3.8.5 cannot have the watchdog timeout of the advice. `None`: it can, or the hosts are known to

@@ -8,7 +8,7 @@ use model::Instant;
 use model::history::{Property, Symptom};
 use model::setup::Device;
 use reports::account::{Account, Oddity, SECOND, State, longest_reconnect, surviving_io_timeout, tune_command};
-use reports::tested::unsafe_settings;
+use reports::tested::timeouts_of_early_takeover;
 use scenarios::cause::{Changed, is_about_availability};
 use scenarios::{Command, HostPlan, Mount, ProfileName, Range, ResourcePlan, Scenario, StorageKind, Trace, Verdict};
 
@@ -63,8 +63,8 @@ pub(super) fn of_settings(head: &Trace, account: &Account, property: Property) -
 /// a change that leaves them alone is not to blame.
 fn is_unsafe(Change { changed, cause, .. }: &Change, head: &Trace) -> bool {
     let sets_timeout = matches!(cause.culprit, Culprit::Setting(Key::IoTimeout | Key::Watchdog));
-    unsafe_settings(&changed.scenario, changed.profile).is_some()
-        && (sets_timeout || unsafe_settings(&head.scenario, head.profile).is_none())
+    timeouts_of_early_takeover(&changed.scenario, changed.profile).is_some()
+        && (sets_timeout || timeouts_of_early_takeover(&head.scenario, head.profile).is_none())
 }
 
 /// Collects changes of settings.

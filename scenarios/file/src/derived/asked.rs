@@ -64,6 +64,15 @@ impl Asked {
                 _ => asked.add_event(event, index),
             }
         }
+        // The worlds lack the ordinary late writes then, and the answer names their lines.
+        if asked.stray.is_some() {
+            asked.faults.retain(|fault| {
+                let ending = fault
+                    .event
+                    .map_or(extras_of(scenario).stray_ending, |index| ending_of_event(scenario, index as u16));
+                fault.searched != Fault::LateWrite || ending.is_some()
+            });
+        }
         asked
     }
 
@@ -110,5 +119,8 @@ impl Asked {
         };
         self.slowest_io[delayed].iter_mut().for_each(|slowest| *slowest = delay.max(*slowest));
         self.faults.push(AskedFault { stated, searched, event });
+        if stated == SplitRead && times_out {
+            self.faults.push(AskedFault { stated, searched: LateAnswer, event });
+        }
     }
 }

@@ -29,7 +29,9 @@ impl Lines<'_> {
             (true, "", "event") => "the times and hosts of events".to_owned(),
             (true, "", _) if entry.row.usage.role == Role::Describes => return,
             (true, ..) => return entry.inner().iter().for_each(|inner| self.add(inner)),
-            (false, "cluster", "hosts") | (false, "", "host") => "the hosts after the third".to_owned(),
+            (false, "cluster", "hosts") | (false, "", "host") => {
+                "the hosts after the third, but for their timeouts and releases".to_owned()
+            }
             (false, "", "resource" | "lockspace") => format!("each further {}", entry.written()),
             (false, ..) => entry.written(),
         };

@@ -37,9 +37,11 @@ fn have_equal_timeouts(setup: &Setup) -> bool {
 }
 
 fn of_ballots(plan: &BallotPlan, faults: IoFaults, setup: &Setup) -> Vec<&'static str> {
+    let has_strays = faults.contains(IoFault::AfterError) || faults.contains(IoFault::Twice);
     let mut all = those_that_apply(&[
         (true, "clocks, renewals and watchdogs (each host is told who is alive)"),
         (plan.crashes == Some(0), "crashes"),
+        (plan.crashes != Some(0) && has_strays, "an answered write that lands after a crash of its host"),
         (!plan.shared, "leases that hosts share on purpose"),
         (setup.hosts.len() == 2, "a third host"),
         (true, "a second program on a host"),

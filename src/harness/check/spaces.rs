@@ -1,0 +1,119 @@
+//! Builds the state space that a world describes.
+
+use super::search::Subject;
+use crate::misuse::Misuse;
+use model::checker::ballots::Ballots;
+use model::checker::cluster::Cluster;
+use model::checker::contender::Contender;
+use model::checker::lvm::Lvm;
+use model::checker::plan::Plan;
+use model::checker::pool::Pool;
+use model::checker::timed::Timed;
+use model::checker::{Space, stateright};
+use model::history::Property;
+use scenarios::{Case, ProfileName, all_quietly};
+use std::convert::Infallible;
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+/// Serves stateright's Explorer, a web page to browse a state space. Returns only if it fails: the outer error is a bad
+/// scenario, the inner error a bad address.
+pub(crate) fn serve(subject: &Subject<'_>, address: SocketAddr) -> Result<io::Result<Infallible>, Misuse> {
+    with_space(subject, |space, _| match space {
+        AnySpace::Ballots(space) => stateright::serve(space, address),
+        AnySpace::Timed(space) => stateright::serve(space, address),
+        AnySpace::Contender(space) => stateright::serve(space, address),
+        AnySpace::Cluster(space) => stateright::serve(space, address),
+        AnySpace::Pool(space) => stateright::serve(space, address),
+        AnySpace::Lvm(space) => stateright::serve(space, address),
+    })
+}
+
+/// A state space of any of the kinds that the checker has.
+pub(super) enum AnySpace {
+    /// Ballots for a lease, without time.
+    Ballots(Arc<Ballots>),
+    /// Host ids, leases or virtual machines, with time.
+    Timed(Arc<Timed>),
+    /// A host that waits for an owner.
+    Contender(Arc<Contender>),
+    /// Virtual machines and their manager, without leases.
+    Cluster(Arc<Cluster>),
+    /// oVirt's pool manager and its tasks.
+    Pool(Arc<Pool>),
+    /// A shared volume group.
+    Lvm(Arc<Lvm>),
+}
+
+/// Builds the state space of a subject, and calls `work` with the space and the case (the cluster that the scenario
+/// describes). Fails if the scenario does not allow this profile or is invalid.
+pub(super) fn with_space<R>(subject: &Subject<'_>, work: impl FnOnce(AnySpace, &Case<'_>) -> R) -> Result<R, Misuse> {
+    let Subject { scenario, plan, profile, mutant, only } = subject;
+    // A scenario with a state space contains no ranges, so the seed does not matter.
+    let case = Case { wanted: *only, ..Case::new(scenario, *profile, 0).with(*mutant) };
+    let bad = |what: String| Misuse::new(format_args!("{}: {what}", scenario.file));
+    if !scenario.can_run_under(*profile) {
+        let possible = scenario.profiles().map(ProfileName::id).collect::<Vec<_>>().join(" or ");
+        return Err(bad(format!("expected --profile {possible} for this world, found {profile}")));
+    }
+    case.setup.check(&case.limits).map_err(bad)?;
+    let is_timed = matches!(plan.plan, Plan::HostIds(_) | Plan::Leases(_) | Plan::Machines(_));
+    let of_disk = case.setup.disks[0].sector_size;
+    let of_area = case.setup.lockspaces.first().map_or(of_disk, |lockspace| lockspace.geometry.sector());
+    if is_timed && scenario.contender().is_none() && of_area != of_disk {
+        return Err(bad(format!("expected the disk's sector ({of_disk}) in a world with time, found {of_area}")));
+    }
+    // These worlds take a silent owner for dead, and would report that it goes on.
+    let goes_on_unwatched =
+        || !scenario.lockspaces[0].format.has_timeout() && scenario.hosts.iter().any(|host| !host.join_watchdog);
+    if matches!(plan.plan, Plan::Leases(_) | Plan::Machines(_)) && scenario.contender().is_none() && goes_on_unwatched()
+    {
+        return Err(bad(
+            "expected world = \"contender\" for leases without timeout and watchdog, found another".to_owned()
+        ));
+    }
+    let setup = Arc::new(case.setup.clone());
+    // A panic of the engine is a finding of the search, so it is not printed.
+    all_quietly(|| {
+        let timed = |space: Timed| AnySpace::Timed(Arc::new(space.watching(*only)));
+        let space = match (scenario.contender(), plan.plan) {
+            (Some(plan), _) => AnySpace::Contender(Arc::new(Contender::new(&setup, plan).watching(*only))),
+            (_, Plan::Ballots(plan)) => AnySpace::Ballots(Arc::new(
+                Ballots::with_options(setup, plan, scenario.ballot_options()).map_err(bad)?.watching(*only),
+            )),
+            (_, Plan::HostIds(plan)) => timed(Timed::host_ids(setup, plan)),
+            (_, Plan::Leases(plan)) => timed(Timed::leases(setup, plan)),
+            (_, Plan::Machines(plan)) => timed(Timed::machines(setup, plan, scenario.behaviours.libvirt(*profile))),
+            (_, Plan::Pool(plan)) => AnySpace::Pool(Arc::new(Pool::new(setup, plan).map_err(bad)?.watching(*only))),
+            (_, Plan::Lvm(plan)) => AnySpace::Lvm(Arc::new(
+                Lvm::of_release(setup, plan, scenario.lvm.release).map_err(bad)?.watching(*only),
+            )),
+            (_, Plan::Cluster(plan)) => AnySpace::Cluster(Arc::new(Cluster::new(setup, plan).watching(*only))),
+        };
+        let watched = space.watched();
+        if let Some(only) = only.filter(|only| !watched.contains(only)) {
+            let ids = watched.iter().map(|property| property.id()).collect::<Vec<_>>().join(", ");
+            return Err(bad(format!("expected a --property that this world can break ({ids}), found {only}")));
+        }
+        Ok(work(space, &case))
+    })
+}
+
+/// Returns the properties that the subject's world can violate.
+pub(super) fn watched(subject: &Subject<'_>) -> Result<&'static [Property], Misuse> {
+    with_space(&Subject { only: None, ..*subject }, |space, _| space.watched())
+}
+
+impl AnySpace {
+    fn watched(&self) -> &'static [Property] {
+        match self {
+            AnySpace::Ballots(space) => space.watched(),
+            AnySpace::Timed(space) => space.watched(),
+            AnySpace::Contender(space) => space.watched(),
+            AnySpace::Cluster(space) => space.watched(),
+            AnySpace::Pool(space) => space.watched(),
+            AnySpace::Lvm(space) => space.watched(),
+        }
+    }
+}
