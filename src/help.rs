@@ -70,7 +70,7 @@ const BRIEF: &[(&str, &str)] = &[
     ("status", "host at what lockspace"),
     ("confirm", "sanlock property seed verbose json"),
     ("tune", "length observed product storage release hosts io-timeout scenario verbose report"),
-    ("what-if", "set outage seeds report json"),
+    ("what-if", "set sweep outage seeds report json"),
     ("doctor", "twice weak-points hosts status etc json"),
     ("list", "verbose json"),
     ("simulate", "set profile seed seeds property budget verbose trace report json"),

@@ -202,7 +202,9 @@ impl<'a> Work<'a> {
         let compared = self.variants.iter().map(|variant| (variant, scripted::io_timeout(variant)));
         let all = compared.chain(suggested.map(|io_timeout| (self.scenario, io_timeout)));
         let warnings = all.filter_map(|(scenario, io_timeout)| {
-            Some((scripted::setting(scenario).watchdog as u32, advice::warning(scenario, io_timeout)?))
+            // A watchdog that is too short for any io_timeout has its own warning.
+            let watchdog = Some(scripted::setting(scenario).watchdog).filter(|it| watchdog_warning(*it).is_none())?;
+            Some((watchdog as u32, advice::warning(scenario, io_timeout)?))
         });
         warnings.min().map(|(_, warning)| warning)
     }

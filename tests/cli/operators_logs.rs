@@ -58,8 +58,9 @@ fn the_start_of_the_daemon_states_both_timeouts() {
         "Keep io_timeout at 20 seconds",
         "have io_timeout 20 today. The watchdog timeout is 30 s.",
         "after about 191 s",
+        "do not use an io_timeout above 14",
     ];
-    check(&run("tune a6-start-line.sanlock.log"), 0, &has, &["assumes io_timeout", "a watchdog timeout of"]);
+    check(&run("tune a6-start-line.sanlock.log"), 0, &has, &["assumes io_timeout", "a watchdog timeout of 60"]);
     check(&run("tune a6-start-line.sanlock.log --watchdog 60"), 0, &["after about 221 s"], &[]);
     let has = ["io_timeout = 20 watchdog = 30 test_interval = 5 kill_grace = 15"];
     check(&run("scenario import a6-start-line.sanlock.log"), 0, &has, &[]);

@@ -15,7 +15,7 @@ fn answer_page_and_json_have_the_rules_the_bounds_and_what_is_left_out() {
     let (answer, page) = (unwrapped(&stdout(&output)), read(&folder.join("page.html")));
     for words in [
         "The model checker stateright has tried every possible order of events",
-        "That proves these rules for this cluster",
+        "That proves these rules for this world",
         "Two hosts never hold the lease at once",
         "2 hosts ask for one lease, once each. They choose its owner by Disk Paxos",
         "a write that times out, and lands later or never (once)",

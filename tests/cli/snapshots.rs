@@ -219,7 +219,7 @@ fn check_counts_the_states_of_a_world_that_holds() {
             The model checker stateright has tried every possible order of events. Here, 2
             hosts ask for one lease, any number of times. They choose its owner by Disk
             Paxos.
-            That proves these rules for this cluster: I-EX, I-AGREE, I-DUR.
+            That proves these rules for this world: I-EX, I-AGREE, I-DUR.
             Not tested. The search leaves out clocks, renewals and watchdogs (each host is
             told who is alive); crashes; leases that hosts share on purpose; a third host; a
             second program on a host; 9 faults of I/O that --verbose lists, such as a read

@@ -90,7 +90,8 @@ fn a_watchdog_that_tune_refuses_is_never_best() {
     let sets = [2, 9, 10].map(|seconds| format!("--set watchdog={seconds},no_path_retry=4")).join(" ");
     let found = what_if(&folder, &format!("h.toml {sets} --seeds 2"));
     assert_eq!(columns(&found, "watchdog_too_short"), [true.into(), true.into(), Value::Null]);
-    assert_eq!((&found["best"], list(&found["warnings"]).len()), (&"watchdog=10,no_path_retry=4".into(), 1), "{found}");
+    assert_eq!((&found["best"], list(&found["warnings"]).len()), (&"watchdog=10,no_path_retry=4".into(), 2), "{found}");
+    assert!(found["warnings"][0].as_str().unwrap().contains("5.1.1 and a watchdog timeout of 10 s"), "{found}");
 }
 
 #[test]

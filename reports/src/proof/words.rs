@@ -53,7 +53,7 @@ impl Proof {
         }
         let claim = match (self.is_proved, self.has_few_orders) {
             (true, true) => "These rules hold within that bound",
-            (true, false) => "That proves these rules for this cluster",
+            (true, false) => "That proves these rules for this world",
             (false, _) => "That is no proof. It has only found no case that breaks these rules",
         };
         if !in_full {

@@ -9,7 +9,6 @@
 //!
 //! The resource's area consists of the leader, and one block for each host.
 
-use super::second_sharer::UnsafeShare;
 use crate::few::SortFew as _;
 use crate::setup::{ResourceIx, Setup};
 use lease_core::Engine;
@@ -189,6 +188,14 @@ pub(super) struct Effects {
     pub(super) unsafe_share: Option<UnsafeShare>,
     /// All events of the engine.
     pub(super) events: Vec<EngineEvent>,
+}
+
+/// How a second sharer on the host comes to use the resource beside an exclusive owner.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(super) enum UnsafeShare {
+    JoinsOwner,
+    FirstConverts,
+    FirstReleases,
 }
 
 /// The constants of the space: the resource, and what may happen to it.

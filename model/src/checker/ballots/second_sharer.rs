@@ -3,20 +3,12 @@
 //! The daemon lets such a program join a share without any I/O. So its requests need no steps of their own: they are
 //! tried on a copy of the engine, which is then dropped.
 
-use super::host::{BallotHost, CLIENT, Client, NOON, ResourceContext};
+use super::host::{BallotHost, CLIENT, Client, NOON, ResourceContext, UnsafeShare};
 use lease_core::Engine;
 use lease_core::api::{ClientId, Input, Mode, Order, Orders, Output, Request, RequestId};
 use lease_core::profile::LocalHolders;
 
 const SECOND: ClientId = ClientId(1);
-
-/// How the second sharer comes to use the resource beside an exclusive owner.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(super) enum UnsafeShare {
-    JoinsOwner,
-    FirstConverts,
-    FirstReleases,
-}
 
 impl UnsafeShare {
     pub(super) fn describe(self, host: &str) -> String {

@@ -132,7 +132,7 @@ impl Sweep {
     pub fn followers(&self) -> Option<String> {
         let Point { value, wait, .. } =
             self.points.iter().find(|it| it.standing == Standing::Good).unwrap_or(&self.points[0]);
-        Some(format!("The storage's wait has followed each value: {value} needs {}.", wait.as_ref()?))
+        Some(format!("Change how long I/O waits for the storage, too: {value} needs {}.", wait.as_ref()?))
     }
 
     /// Says what was run, and how much a good value proves.
@@ -140,7 +140,7 @@ impl Sweep {
         let counts = || self.points.iter().map(|point| point.runs as u64);
         let (fewest, most) = (counts().min().unwrap_or(0), counts().max().unwrap_or(0));
         let more =
-            if most > fewest { format!(", and a good one beside a bad one {}", grouped(most)) } else { String::new() };
+            if most > fewest { format!(" ({} for a good one beside a bad one)", grouped(most)) } else { String::new() };
         let (_, rate) = crate::confidence::clopper_pearson(0, fewest, 0.95);
         format!(
             "Each value got {} runs of {}{more}. Harm in less than {:.1} % of the runs can go unseen (95 % confidence).",
