@@ -46,8 +46,8 @@ pub(crate) struct Arguments {
     /// Also derive worlds from the files of a folder that have no `[check]` part
     #[arg(long, requires = "scenarios")]
     derive_worlds: bool,
-    /// The simulated sanlock: sanlock_3_8_5, sanlock_5_1, or by default hardened, which is sanlock with leaselab's
-    /// fixes. Scenarios without leases take without_leases
+    /// The simulated sanlock: sanlock_3_8_5, sanlock_5_1, or hardened, which is sanlock with leaselab's
+    /// fixes. By default that of the file, or else hardened. Scenarios without leases take without_leases
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
     profile: Option<ProfileName>,
     /// Look only for violations of this rule, such as I-EX for two owners, and search on past all others
@@ -265,7 +265,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         }
         let again = reproducing_command(scenario, arguments, &changes);
         if !only_sums_up {
-            print_answer(&answer, &subject, &again, arguments.detail, screen)?;
+            print_answer(&answer, &subject, &again, arguments, screen)?;
         }
         if let Some(warning) = answer.untested_owners(scenario) {
             screen.warn(warning);
@@ -363,11 +363,12 @@ fn print_answer(
     answer: &Answer,
     subject: &FileSubject<'_>,
     again: &str,
-    detail: Detail,
+    arguments: &Arguments,
     screen: &mut Screen,
 ) -> Result<(), Misuse> {
+    let (detail, invocation) = (arguments.detail, arguments.invocation(subject.scenario));
     let severity = colour::severity(std::slice::from_ref(&answer.judged));
-    screen.with_headline(severity).prose(&brief_text(answer, subject, again, detail))?;
+    screen.with_headline(severity).prose(&brief_text(answer, subject, &invocation, again, detail))?;
     if detail.verbose {
         screen.lines(&format!("\n{}", verbose_text(answer)))?;
     }

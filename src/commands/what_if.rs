@@ -198,7 +198,8 @@ impl<'a> Work<'a> {
 
     /// Returns the warning with the lowest limit for an io_timeout that is compared or suggested. `None`: none needs one.
     fn io_timeout_warning(&self) -> Option<String> {
-        let suggested = self.advice.as_ref().map(Advice::longest_suggested);
+        let given = self.advice.as_ref().filter(|it| !is_open_to_newcomers(self.scenario, self.profile, it.io_timeout));
+        let suggested = given.map(Advice::longest_suggested);
         let compared = self.variants.iter().map(|variant| (variant, scripted::io_timeout(variant)));
         let all = compared.chain(suggested.map(|io_timeout| (self.scenario, io_timeout)));
         let warnings = all.filter_map(|(scenario, io_timeout)| {
@@ -218,7 +219,10 @@ impl<'a> Work<'a> {
             scenarios::Gaps::of_unchecked_runs(scenario).filter(|_| is_own(scenario) && arguments.sweep.is_none());
         let is_safe = |advice: &&Advice| !is_open_to_newcomers(scenario, self.profile, advice.io_timeout);
         let refused = advice.as_ref().filter(|advice| !is_safe(advice)).map(|advice| {
-            format!("No safe setting survives this outage: it needs an io_timeout of {} s.", advice.io_timeout)
+            let needed = advice.io_timeout;
+            format!(
+                "This outage needs io_timeout {needed}, which is unsafe with 5.1.1 and the file's watchdog timeout."
+            )
         });
         Comparison {
             scenario: scenario.name.clone(),

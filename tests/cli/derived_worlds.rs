@@ -125,7 +125,10 @@ fn the_command_that_repeats_a_derived_world_has_the_settings() {
     let file = "cluster.hosts = 2\nrun = { profile = 'sanlock_3_8_5', duration = '60s' }\nworkload.style = 'failover'";
     let (folder, again) = (desk("set", file), "check all/my.toml --set io_timeout=7 --profile sanlock_3_8_5");
     assert_has(&run(&folder, "gate all --quick --derive-worlds --set io_timeout=7", 1), &[again]);
-    assert_has(&run(&folder, &format!("{again} --trace my.trace"), 1), &[again]);
+    assert_has(
+        &run(&folder, &format!("{again} --trace my.trace"), 1),
+        &[again, "--set io_timeout=7 --profile hardened"],
+    );
     assert_has(&read(&folder.join("my.trace")), &["io_timeout = 7"]);
 }
 

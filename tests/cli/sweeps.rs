@@ -67,6 +67,17 @@ fn a_value_without_a_bad_run_is_not_good_if_it_is_unsafe_or_untested() {
 }
 
 #[test]
+fn one_host_with_sanlock_5_limits_the_io_timeout_by_its_watchdog() {
+    let folder = folder("sweep-mixed");
+    let file = "host = [{}, { profile = 'sanlock_5_1' }]\nvm = [{ lease = 'R1', on = 'A' }]\nrun.duration = '700s'\n\
+                event = [{ after = 'vm-up', at = '60s', host = 'A', do = 'cut', lasts = '200s' }]";
+    std::fs::write(folder.join("my.toml"), file).unwrap();
+    assert_eq!(standings(&points(&folder, "io_timeout=40,45 --seeds 2")), ["unsafe"; 2]);
+    let text = run(&folder, "what-if my.toml --set io_timeout=40,watchdog=100 --seeds 2", 0);
+    assert_has(&text, &["unsafe with 5.1.1 and the file's watchdog", "Stop the lockspace on all hosts before"]);
+}
+
+#[test]
 fn a_drawn_range_names_the_sweep_and_bad_values_are_refused() {
     let folder = desk("misuse", "host-dies");
     assert_has(

@@ -129,6 +129,11 @@ impl Comparison {
                  release that has watchdog_fire_timeout in sanlock.conf, and must be the same on all hosts."
             ));
         }
+        if self.columns.iter().any(|column| column.watchdog != self.watchdog) {
+            let order = "Stop the lockspace on all hosts before you change the watchdog's timeout, or two hosts can own \
+                         one lease.";
+            cautions.push(order.to_owned());
+        }
         let outlives_locks = |column: &Column| column.lost_leases.value > column.resets.value;
         if self.has_volumes && self.columns.iter().any(outlives_locks) {
             cautions.push(format!(

@@ -8,7 +8,7 @@ use crate::described;
 use crate::harness::check::FileSubject;
 use crate::harness::check::search::{Answer, Counterexample, PathForm};
 use crate::harness::check::stuck::StuckStates;
-use crate::selection::word;
+use crate::invocation::Invocation;
 use model::checker::plan::Plan;
 use model::checker::search::{Order, Stop};
 use model::history::Property;
@@ -26,9 +26,15 @@ const FIRST_STEPS: usize = 8;
 const LAST_STEPS: usize = 30;
 
 /// Returns the text that `check` always prints about a search. `again` is the command that repeats it.
-pub(super) fn brief_text(answer: &Answer, subject: &FileSubject<'_>, again: &str, detail: Detail) -> String {
+pub(super) fn brief_text(
+    answer: &Answer,
+    subject: &FileSubject<'_>,
+    invocation: &Invocation,
+    again: &str,
+    detail: Detail,
+) -> String {
     if answer.judged.property.is_some() {
-        violation_text(answer, subject, again)
+        violation_text(answer, subject, invocation, again)
     } else {
         proof_text(answer, subject, detail)
     }
@@ -106,7 +112,7 @@ fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
 }
 
 /// Describes a violation: what happened, who has found it, and what to do.
-fn violation_text(answer: &Answer, subject: &FileSubject<'_>, again: &str) -> String {
+fn violation_text(answer: &Answer, subject: &FileSubject<'_>, invocation: &Invocation, again: &str) -> String {
     let judged = &answer.judged;
     let account = answer.trace().and_then(|trace| Account::of_run(trace, &|| true).ok());
     let mut text = described::failure(judged, subject.profile, account.as_ref(), again) + "\n";
@@ -121,7 +127,7 @@ fn violation_text(answer: &Answer, subject: &FileSubject<'_>, again: &str) -> St
             write_path(&mut text, found);
         }
     }
-    let _ = write!(text, "\nWhat to do. {}", advice_about_violation(judged, subject, account.as_ref()));
+    let _ = write!(text, "\nWhat to do. {}", advice_about_violation(judged, subject, invocation, account.as_ref()));
     if answer.trace().is_some() {
         text += "Add `--report FILE` for a page that looks for the cause and a cure.\n";
     }
@@ -141,10 +147,15 @@ fn meaning_of_times(world: &Scenario) -> &'static str {
     }
 }
 
-fn advice_about_violation(judged: &CheckResult, subject: &FileSubject<'_>, account: Option<&Account>) -> String {
+fn advice_about_violation(
+    judged: &CheckResult,
+    subject: &FileSubject<'_>,
+    invocation: &Invocation,
+    account: Option<&Account>,
+) -> String {
     let breaks_assumption = account.is_some_and(|account| account.broken_assumption.is_some());
     let FileSubject { scenario, profile, mutant, .. } = *subject;
-    let with_all_fixes = format!("leaselab check {} --profile hardened", word(scenario));
+    let with_all_fixes = format!("leaselab check {} --profile hardened", invocation.words(scenario));
     let advice = if mutant.is_some() {
         "Nothing needs doing if the deliberate bug has caused this. Search without it to see."
     } else if judged.property.as_deref().and_then(Property::from_id).is_none() {

@@ -2,6 +2,8 @@
 
 use crate::scripted::setting;
 use crate::wait::longest;
+use explain::weak_points::newcomer_needs_no_fault;
+use inputs::boot::USUAL_WATCHDOG;
 use scenarios::{Mount, ProfileName, Scenario, StorageKind};
 
 /// What is wrong with some timeouts.
@@ -63,10 +65,20 @@ impl Hazard {
 
 /// Whether a host that has just joined waits too briefly for an owner in an outage. lvmlockd does not wait at all.
 pub fn has_hasty_newcomers(scenario: &Scenario, profile: ProfileName) -> bool {
-    profile == ProfileName::Sanlock51 && scenario.lockspaces.len() > scenario.lvm.groups.len()
+    watchdog_of_newcomers(scenario, profile).is_some()
 }
 
 /// Whether it does so even for a healthy owner with this io_timeout.
 pub fn is_open_to_newcomers(scenario: &Scenario, profile: ProfileName, io_timeout: u32) -> bool {
-    has_hasty_newcomers(scenario, profile) && f64::from(io_timeout) > setting(scenario).longest_for_newcomers()
+    watchdog_of_newcomers(scenario, profile)
+        .is_some_and(|watchdog| newcomer_needs_no_fault(io_timeout.into(), watchdog))
+}
+
+/// Returns the shortest watchdog timeout of such a host, in seconds.
+fn watchdog_of_newcomers(scenario: &Scenario, profile: ProfileName) -> Option<u64> {
+    let hasty = scenario.hosts.iter().filter(|host| {
+        host.profile.or(host.release.filter(|_| profile.is_sanlock())).unwrap_or(profile) == ProfileName::Sanlock51
+    });
+    let shortest = hasty.map(|host| host.watchdog.map_or(USUAL_WATCHDOG.into(), |range| range.low)).min();
+    shortest.filter(|_| scenario.lockspaces.len() > scenario.lvm.groups.len())
 }
