@@ -16,8 +16,9 @@ const UNWELL: &[(&str, &str)] = &[
     ("unstable/caw-daemon-crash", "daemon-started-again"),
     ("unstable/lvm-daemon-restart", "lock-without-volume"),
 ];
-/// The quick tests take these beside their sample: lost locks with fresh renewals, and a reset.
-const PINNED: [&str; 2] = ["debian-12/outage-75-s-default", "debian-12/lvm-storage-lost"];
+/// The quick tests take these beside their sample: lost locks with fresh renewals, a reset, and a join under way.
+const PINNED: [&str; 3] =
+    ["debian-12/sanlock-crash-operator-restarts", "debian-12/outage-75-s-default", "debian-12/lvm-storage-lost"];
 
 fn records() -> PathBuf {
     root().join("real/cluster/records")

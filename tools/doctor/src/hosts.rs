@@ -40,6 +40,11 @@ pub struct Hosts {
     logs: Vec<logs::Log>,
 }
 
+/// Whether a text is empty, or has only the headings that `host_status` prints while its host has not joined.
+fn lists_nothing(text: &str) -> bool {
+    text.lines().all(|line| matches!(line.split_whitespace().collect::<Vec<_>>()[..], [] | ["lockspace", _]))
+}
+
 /// Returns what a file says by being empty, or by the shell's word that its command is not installed. `None`: it has
 /// other text, or its name does not tell the command.
 fn empty_output(source: &Source) -> Option<Outputs> {
@@ -167,7 +172,7 @@ impl Hosts {
                 logs.push(source);
             // /etc/hosts has the same name as an output.
             } else if looks_like_output(&source, &beginning, folder)
-                && !beginning.trim().is_empty()
+                && !lists_nothing(&beginning)
                 && !beginning.lines().any(|line| line.starts_with("127.0."))
             {
                 self.unread.insert(source.name);
