@@ -117,7 +117,11 @@ fn a_shrunk_trace_keeps_its_cause_and_is_red_until_the_fix() {
 #[test]
 fn a_late_write_to_the_lease_is_a_step_although_outages_come_before_it() {
     let shrunk = shrunk_summary(include_str!("../data/late-write-in-an-outage.toml"), 8);
-    assert!(shrunk.contains("An old write of tromso reached the disk"), "{shrunk}");
+    // With enough time, the shrinker finds a shorter run in which the hosts have other roles.
+    assert!(
+        shrunk.contains("An old write of ") && shrunk.contains(" late, and overwrote the owner record"),
+        "{shrunk}"
+    );
 }
 
 #[test]
