@@ -9,11 +9,12 @@ use std::path::{Path, PathBuf};
 const QUICK_PAGES: [&str; 2] = ["README.md", "docs/start/install.md"];
 
 /// The beginnings of commands that are not run, with the reason. Their options are still checked.
-const EXCEPTIONS: [(&str, &str); 11] = [
+const EXCEPTIONS: [(&str, &str); 12] = [
     ("compare-daemon --seeds 0..5000", "takes minutes; tests/interop runs a sample"),
     ("confirm --all", "takes minutes"),
     ("gate --quick", "other tests run the quick gate of the catalogue"),
     ("gate --sanlock src/", "needs sanlock's source; .ci/run gates the installed sanlock"),
+    ("check examples/three-faults.toml --serve", "serves until it is interrupted"),
     ("doctor --tls", "needs a server"),
     ("list --markdown", "tests/cli/documents.rs compares these pages"),
     ("mutants --campaigns", "takes minutes; .ci/run runs one campaign"),
@@ -120,7 +121,10 @@ fn is_complete(arguments: &str) -> bool {
 /// only make or read files, such as `$ sed`, are run, too.
 fn follow_console(folder: &Path, block: &str) {
     for entry in block.split("\n$ ") {
-        if ["sed ", "mkdir ", "printf ", "grep ", "head ", "cp "].iter().any(|tool| entry.starts_with(tool)) {
+        let is_about_files =
+            ["sed ", "mkdir ", "printf ", "grep ", "head ", "cp "].iter().any(|tool| entry.starts_with(tool));
+        // The desk has the files that a reader copies from a host.
+        if is_about_files && !entry.starts_with("cp /") {
             assert!(output("sh", folder, &["-c", entry]).status.success(), "{entry}");
         }
         let Some(entry) = entry.strip_prefix("leaselab ").or(entry.strip_prefix("cargo run -- ")) else { continue };
@@ -196,7 +200,8 @@ fn follow(page: &Page) {
         } else if let Some(scenario) = part.strip_prefix("toml\n") {
             follow_toml(&folder, named_file(parts[index - 1]).as_deref(), scenario);
         } else if part.starts_with("sh\n") || part.starts_with("yaml\n") {
-            let code = part.lines().filter_map(|line| line.split(" #").next());
+            let code =
+                part.lines().filter_map(|line| line.split(" #").next()).filter(|line| !line.starts_with("cargo "));
             for (_, arguments) in code.filter_map(|line| line.trim().split_once("leaselab ")) {
                 follow_prose(&folder, &format!("`leaselab {arguments}`"));
             }
