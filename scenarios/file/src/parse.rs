@@ -261,8 +261,9 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         reader.table("incident", |table| Ok((IncidentClock::read(table, &hosts)?, LoggedOutage::read_all(table)?)))?;
     let incident = is_incident.then_some(clock);
     let limits = reader.table("limits", read_limits)?;
-    let is_new = needs_sanlock_5(&hosts, &lockspaces, &script);
-    let profiles = possible_profiles(check.as_ref().map(|(_, check)| check), has_vms, is_new).collect::<Vec<_>>();
+    let world = check.as_ref().map(|(_, check)| check);
+    let is_new = needs_sanlock_5(&hosts, &lockspaces, &script, world);
+    let profiles = possible_profiles(world, has_vms, is_new).collect::<Vec<_>>();
     let no_healing = if has_vms { Some("[[vm]]") } else { lvm.limits_downtime().then_some("active_within") };
     let (run, profile) =
         reader.table("run", |table| Ok((read_run(table, no_healing)?, read_profile(table, &profiles)?)))?;

@@ -638,7 +638,7 @@ impl Scenario {
 
     /// Whether the scenario uses a format or a command that sanlock 3 does not have, or names a host's release.
     pub fn needs_sanlock_5(&self) -> bool {
-        needs_sanlock_5(&self.hosts, &self.lockspaces, &self.script)
+        needs_sanlock_5(&self.hosts, &self.lockspaces, &self.script, self.check.as_ref())
     }
 
     /// Whether the scenario can run under this profile. Only a scenario with virtual machines can run without leases.
@@ -690,7 +690,12 @@ pub fn extras_of(scenario: &Scenario) -> &Extras {
 }
 
 /// Whether a scenario with these hosts, lockspaces and events needs sanlock 5.
-pub(crate) fn needs_sanlock_5(hosts: &[HostPlan], lockspaces: &[LockspacePlan], script: &[ScriptedEvent]) -> bool {
+pub(crate) fn needs_sanlock_5(
+    hosts: &[HostPlan],
+    lockspaces: &[LockspacePlan],
+    script: &[ScriptedEvent],
+    check: Option<&CheckPlan>,
+) -> bool {
     let is_new = |event: &ScriptedEvent| match event.command {
         Command::Admin(AdminCommand::Format { format, .. }) => format != LeaseFormat::Sanlock3,
         Command::Admin(AdminCommand::MarkDead { .. } | AdminCommand::Upgrade)
@@ -700,7 +705,8 @@ pub(crate) fn needs_sanlock_5(hosts: &[HostPlan], lockspaces: &[LockspacePlan], 
     };
     lockspaces.iter().any(|lockspace| lockspace.format != LeaseFormat::Sanlock3)
         || hosts.iter().any(|host| host.release.is_some() || !host.join_watchdog)
-        || script.iter().any(is_new)
+        // A world does not use the script.
+        || check.is_none() && script.iter().any(is_new)
 }
 
 /// Returns the profiles under which a scenario with this state space, and with or without machines, can run.
