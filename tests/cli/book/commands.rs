@@ -30,9 +30,10 @@ const SANLOCK_5: &str = "target/sanlock-5/usr/sbin/sanlock";
 /// Creates a folder with the files that the pages mention.
 pub(crate) fn desk(page: &str) -> PathBuf {
     let folder = scratch(page);
-    let example = "examples/three-faults.toml";
     std::fs::create_dir_all(folder.join("examples")).expect("it can be made");
-    std::fs::copy(root().join(example), folder.join(example)).expect("it is there");
+    for example in ["examples/three-faults.toml", "examples/outage.toml"] {
+        std::fs::copy(root().join(example), folder.join(example)).expect("it is there");
+    }
     let incident = root().join("tests/data/samples/incident");
     for name in ["node1.sanlock.log", "node2.sanlock.log"] {
         std::fs::copy(incident.join(name), folder.join(name)).expect("it is there");
