@@ -1,15 +1,20 @@
-# Builds the packages of a version when its tag is pushed, and puts them on its release page.
+# Tests a version when its tag is pushed, then builds its packages and puts them on its release page.
 name: release
 on:
   push:
     tags: ["v*"]
 permissions:
-  contents: write
+  contents: read
 jobs:
+  tests:
+    uses: ./.github/workflows/tests.yml
   packages:
+    needs: tests
+    permissions:
+      contents: write
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - name: The tag is the version of the program
         run: |
           version=$(cargo metadata --no-deps --format-version 1 | sed -n 's/.*"name":"leaselab","version":"\([^"]*\)".*/\1/p')
