@@ -9,7 +9,7 @@ use serde_json::Value;
 use std::path::Path;
 
 /// For each scenario, the command, its exit status, and the result.
-const STORIES: [(&str, i32, &str); 55] = [
+const STORIES: [(&str, i32, &str); 59] = [
     ("simulate every-key.toml --seed 1", 3, "not exercised"),
     ("simulate daemon-killed.toml", 0, "holds"),
     ("simulate daemon-killed.toml --profile sanlock_3_8_5", 0, "violated I-EX"),
@@ -66,6 +66,10 @@ const STORIES: [(&str, i32, &str); 55] = [
     ("simulate hard-mount.toml --seed 0", 0, "holds"),
     ("simulate waits-until-listed.toml --profile sanlock_5_1 --seed 0", 0, "holds"),
     ("check world-contender.toml --profile sanlock_5_1", 0, "violated I-EX"),
+    ("simulate nfs-servers.toml --seed 0", 0, "holds"),
+    ("simulate imported-served.toml --seed 0", 0, "holds"),
+    ("check world-errors.toml", 0, "holds"),
+    ("check world-walks.toml", 0, "undecided"),
 ];
 
 fn json(path: &Path) -> Value {
@@ -186,7 +190,7 @@ fn differences(before: &Value, now: &Value, path: &str, found: &mut Vec<String>)
 #[test]
 fn parts_of_campaigns_are_merged_to_the_same_sums() {
     let all = folder("released-parts");
-    for kind in ["", "storm-", "pool-", "generated-", "guided-", "lvm-", "timed-", "tested-"] {
+    for kind in ["", "storm-", "pool-", "generated-", "guided-", "lvm-", "timed-", "tested-", "writes-"] {
         let words = format!("merge {kind}part1.json {kind}part2.json --json result.json");
         STORED.give(&words, &all);
         let done = call(&words, &all);
