@@ -1,5 +1,8 @@
 //! Every command and flag of each release still works, with the same exit status. `flags.tsv` contains a call for
 //! each.
+//!
+//! No status may depend on machine load. A `--budget` either lasts a day and bounded work ends the call, or the status
+//! is the same however little work fits into it.
 
 use super::calls::{STORED, breaks, call, needs_sanlock, table};
 use crate::support::{folder, is_deep, sample, sanlock_is_installed};
