@@ -65,8 +65,11 @@ fn an_older_baseline_is_asked_and_understood() {
 #[test]
 fn accepted_differences_with_reasons_are_read() {
     let here = &folder("released-accepted");
-    STORED.give("calm.toml leaselab.accepted", here);
-    let gate = "gate calm.toml --quick --cache cache --accepted leaselab.accepted --accept --reason merged";
+    STORED.give("leaselab.accepted", here);
+    // The gate compares 200 runs, so each is as short as possible.
+    let calm = "cluster.hosts = 1\nrun = { profile = 'hardened', duration = '1ms', heal = false }\n";
+    std::fs::write(here.join("calm.toml"), calm).expect("it can be written");
+    let gate = "gate calm.toml --quick --jobs 1 --cache cache --accepted leaselab.accepted --accept --reason merged";
     let done = call(&format!("{gate} --baseline {}", LEASELAB), here);
     assert_eq!(done.status, 0, "{}", done.last_word());
     assert_eq!(read(&here.join("leaselab.accepted")).lines().count(), 1);

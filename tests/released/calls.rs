@@ -1,10 +1,10 @@
 //! Runs the program in separate folders, with copies of the stored files that a call names.
 
-use crate::support::{leaselab_in, root};
+use crate::support::{folder, leaselab_in, root, unwrapped};
 use std::collections::BTreeMap;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
-use std::sync::{LazyLock, OnceLock};
+use std::sync::{LazyLock, Mutex, OnceLock};
 
 /// The result of a call.
 pub(crate) struct Done {
@@ -29,6 +29,22 @@ pub(crate) fn call(words: &str, folder: &Path) -> Done {
         out: String::from_utf8_lossy(&output.stdout).into_owned(),
         err: String::from_utf8_lossy(&output.stderr).into_owned(),
     }
+}
+
+/// Makes a call once for all tests, beside the stored files that it names. Returns its result and its folder.
+pub(crate) fn shared_call(words: &str) -> &'static (Done, PathBuf) {
+    type Slot = &'static OnceLock<(Done, PathBuf)>;
+    static CALLS: Mutex<BTreeMap<String, (usize, Slot)>> = Mutex::new(BTreeMap::new());
+    let (index, slot) = {
+        let mut calls = CALLS.lock().expect("no holder panics");
+        let next = calls.len();
+        *calls.entry(unwrapped(words)).or_insert_with(|| (next, Box::leak(Box::default())))
+    };
+    slot.get_or_init(|| {
+        let own = folder(&format!("released-shared/{index}"));
+        STORED.give(words, &own);
+        (call(words, &own), own)
+    })
 }
 
 /// Returns the folder with everything that is stored from earlier versions.

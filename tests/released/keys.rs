@@ -1,7 +1,7 @@
 //! Tests the output that programs read: every key of each release is still written, with a value of the same type, and
 //! every name is still known.
 
-use super::calls::{STORED, breaks, call, kept, needs_sanlock, table};
+use super::calls::{STORED, breaks, call, kept, needs_sanlock, shared_call, table};
 use crate::support::{folder, is_deep, sanlock_is_installed};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -118,14 +118,12 @@ fn outputs(with_sanlock: bool) -> Vec<Vec<String>> {
     own
 }
 
-/// Makes the calls of these rows in a folder. Returns the keys of each kind of output.
-fn written_keys(outputs: &[Vec<String>], all: &Path) -> BTreeMap<String, Found> {
+/// Makes the calls of these rows. Returns the keys of each kind of output.
+fn written_keys(outputs: &[Vec<String>]) -> BTreeMap<String, Found> {
     let mut kinds = BTreeMap::<String, Found>::new();
-    for (index, row) in outputs.iter().enumerate() {
+    for row in outputs {
         let [name, form, file, words] = &row[..] else { panic!("expected four columns, found {row:?}") };
-        let own = all.join(index.to_string());
-        STORED.give(words, &own);
-        let done = call(words, &own);
+        let (done, own) = shared_call(words);
         let text = if file == "-" { Some(done.out.clone()) } else { std::fs::read_to_string(own.join(file)).ok() };
         let text = text.unwrap_or_else(|| panic!("leaselab {words}: it wrote no {file}: {}", done.last_word()));
         let read = read(&text, form, kinds.entry(name.clone()).or_default());
@@ -146,8 +144,7 @@ fn released_keys(kind: &str) -> Found {
 #[ignore = "at a release: cargo test --test released -- --ignored record"]
 fn record_keys_and_names() {
     assert!(sanlock_is_installed(), "some outputs need sanlock");
-    let all = folder("released-record");
-    for (kind, now) in written_keys(&table("keys/outputs.tsv"), &all) {
+    for (kind, now) in written_keys(&table("keys/outputs.tsv")) {
         let mut keys = released_keys(&kind);
         for (path, types) in now {
             keys.entry(path).or_default().extend(types);
@@ -155,7 +152,7 @@ fn record_keys_and_names() {
         let lines = keys.into_iter().map(|(path, types)| format!("{path}\t{}\n", Vec::from_iter(types).join(", ")));
         std::fs::write(kept().join(format!("keys/{kind}.keys")), lines.collect::<String>()).expect("it can be written");
     }
-    let listed = serde_json::from_str::<Value>(&call("list --json", &all).out).expect("it is JSON");
+    let listed = serde_json::from_str::<Value>(&shared_call("list --json").0.out).expect("it is JSON");
     let mut names = std::fs::read_to_string(kept().join("keys/names.tsv")).expect("it is there");
     for (kind, items) in listed.as_object().expect("it is a table") {
         for name in items.as_array().into_iter().flatten().filter_map(|item| item["name"].as_str()) {
@@ -172,19 +169,19 @@ fn record_keys_and_names() {
 fn every_key_is_written() {
     let outputs = outputs(false);
     assert!(outputs.len() > 30);
-    check_keys(&outputs, &folder("released-keys"));
+    check_keys(&outputs);
 }
 
 #[test]
 fn every_key_is_written_with_sanlock() {
     if sanlock_is_installed() {
-        check_keys(&outputs(true), &folder("released-keys-real"));
+        check_keys(&outputs(true));
     }
 }
 
-fn check_keys(outputs: &[Vec<String>], all: &Path) {
+fn check_keys(outputs: &[Vec<String>]) {
     let mut broken = Vec::new();
-    for (name, now) in &written_keys(outputs, all) {
+    for (name, now) in &written_keys(outputs) {
         let released = released_keys(name);
         assert!(!released.is_empty(), "keys/{name}.keys is missing");
         broken.extend(changes(&released, now).iter().map(|change| format!("{name}: {change}")));
@@ -218,7 +215,7 @@ pub(crate) fn changes(released: &Found, now: &Found) -> Vec<String> {
 #[test]
 fn every_name_is_known() {
     let all = folder("released-names");
-    let listed = serde_json::from_str::<Value>(&call("list --json", &all).out).expect("it is JSON");
+    let listed = serde_json::from_str::<Value>(&shared_call("list --json").0.out).expect("it is JSON");
     let is_listed = |what: &str, name: &str| {
         listed[what].as_array().is_some_and(|items| items.iter().any(|item| item["name"] == name))
     };

@@ -4,7 +4,7 @@
 
 use super::calls::{STORED, breaks, call, kept};
 use super::keys::{changes, keys_of};
-use crate::support::{SANLOCK, folder, sample, sanlock_is_installed, unwrapped};
+use crate::support::{SANLOCK, depth, folder, sample, sanlock_is_installed, unwrapped};
 use serde_json::Value;
 use std::path::Path;
 
@@ -72,6 +72,11 @@ const STORIES: [(&str, i32, &str); 59] = [
     ("check world-walks.toml", 0, "undecided"),
 ];
 
+/// The option that spares the quick tests the search for a failure's cause, where they read only the JSON.
+fn quiet() -> &'static str {
+    depth("--quiet", "")
+}
+
 fn json(path: &Path) -> Value {
     serde_json::from_str(&std::fs::read_to_string(path).expect("it was written")).expect("it is JSON")
 }
@@ -82,7 +87,7 @@ fn stories_come_to_the_same() {
     let broken = breaks(&Vec::from_iter(sample(STORIES, 6)), |index, (words, status, verdict)| {
         let own = all.join(index.to_string());
         STORED.give(words, &own);
-        let done = call(&format!("{words} --json result.json"), &own);
+        let done = call(&format!("{words} --json result.json {}", quiet()), &own);
         if done.status == 2 {
             return vec![format!("{words}: {}", done.last_word())];
         }
@@ -128,7 +133,9 @@ fn traces_replay() {
     let all = folder("released-traces");
     let traces = STORED.names().filter(|name| name.ends_with(".trace") && *name != OF_REAL_DAEMON).collect::<Vec<_>>();
     assert!(traces.len() > 8);
-    let broken = breaks(&Vec::from_iter(sample(traces, 10)), |_, name| open_trace(name, "", &all));
+    // The HTML reports of these need no long search for a cause.
+    let quick = vec!["caw.trace", "virtual-machine.trace", "write-twice.trace"];
+    let broken = breaks(&depth(quick, traces), |_, name| open_trace(name, "", &all));
     assert!(broken.is_empty(), "{}", broken.join("\n"));
 }
 
@@ -212,7 +219,7 @@ fn stored_commands_lead_to_their_violations() {
     for again in [estimate["estimates"][0]["again"].as_str(), merged.lines().find_map(|it| it.strip_prefix("Again: "))]
     {
         let words = again.and_then(|command| command.strip_prefix("leaselab ")).expect("there is a command");
-        let done = call(&format!("{words} --json result.json"), &all);
+        let done = call(&format!("{words} --json result.json {}", quiet()), &all);
         assert_eq!(done.status, 0, "{words}: {}", done.last_word());
         assert_eq!(json(&all.join("result.json"))["results"][0]["property"], "I-EX", "{words}");
     }
