@@ -9,6 +9,7 @@ use explain::weak_points::WeakPoint;
 use model::history::Property;
 use scenarios::{Claim, ProfileName, Scenario, Trace};
 use serde::Deserialize;
+use std::sync::OnceLock;
 
 /// The results for each release. The first file has all findings, the other files only some with two owners or
 /// two writers, and the last one also those of the scenarios that need sanlock 5.
@@ -58,9 +59,10 @@ impl Conclusion {
 }
 
 impl Release {
-    /// Reads the recorded results of all releases, the oldest first.
-    fn all() -> [Release; 3] {
-        FILES.map(|text| serde_json::from_str(text).expect("confirm has written it"))
+    /// Returns the recorded results of all releases, the oldest first.
+    fn all() -> &'static [Release; 3] {
+        static ALL: OnceLock<[Release; 3]> = OnceLock::new();
+        ALL.get_or_init(|| FILES.map(|text| serde_json::from_str(text).expect("confirm has written it")))
     }
 
     /// Returns the version of the release, without the checksum that follows it.
@@ -93,8 +95,8 @@ pub fn by_releases(scenario: &str, property: Property) -> Option<String> {
 
 /// Returns the releases that have confirmed a violation in a scenario of the catalogue, the oldest first.
 pub(crate) fn confirming(scenario: &str, property: Property) -> Vec<String> {
-    let has_confirmed = |release: &Release| release.conclusion(scenario, property.id()) == Some(Conclusion::Confirmed);
-    Release::all().into_iter().filter(has_confirmed).map(|release| release.version().to_owned()).collect()
+    let has_confirmed = |release: &&Release| release.conclusion(scenario, property.id()) == Some(Conclusion::Confirmed);
+    Release::all().iter().filter(has_confirmed).map(|release| release.version().to_owned()).collect()
 }
 
 /// Whether the real sanlock 3.8.5 has confirmed any violation in a scenario of the catalogue.

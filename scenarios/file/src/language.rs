@@ -192,18 +192,24 @@ pub(crate) fn row_of_fault(fault: Fault) -> Row {
     Row { key: fault.id(), kind: Kind::Table(FAULT), missing, usage, meaning: fault.words() }
 }
 
-/// Each row of the sections with the path of its table, sorted by key and path. The first of several such rows counts.
-static ROWS: LazyLock<Vec<(&str, &Row)>> = LazyLock::new(|| {
-    let mut rows = Vec::new();
+/// Each row of the sections with the path of its table, by the [`bucket`] of its key. A file takes hundreds of lookups.
+static ROWS: LazyLock<[Vec<(&str, &Row)>; BUCKETS]> = LazyLock::new(|| {
+    let mut rows = [const { Vec::new() }; BUCKETS];
     for section in SECTIONS {
         for table in section.tables {
-            rows.extend(section.rows.iter().map(|row| (*table, row)));
+            section.rows.iter().for_each(|row| rows[bucket(row.key)].push((*table, row)));
         }
     }
-    rows.sort_by_key(|(table, row)| (row.key, *table));
-    rows.dedup_by_key(|(table, row)| (row.key, *table));
     rows
 });
+const BUCKETS: usize = 509;
+
+fn bucket(key: &str) -> usize {
+    match key.as_bytes() {
+        [first, .., last] => ((*first as usize * 31 + *last as usize) * 31 + key.len()) % BUCKETS,
+        _ => 0,
+    }
+}
 
 /// Returns the row of a key in the table with this path, or else in the verb of an event. Panics if there is none.
 pub(crate) fn row(table: &str, verb: Option<&Verb>, key: &str) -> &'static Row {
@@ -211,7 +217,7 @@ pub(crate) fn row(table: &str, verb: Option<&Verb>, key: &str) -> &'static Row {
 }
 
 pub(crate) fn find_row(table: &str, verb: Option<&Verb>, key: &str) -> Option<&'static Row> {
-    let of_table = ROWS.binary_search_by(|(path, row)| row.key.cmp(key).then_with(|| (*path).cmp(table)));
+    let of_table = ROWS[bucket(key)].iter().find(|(path, row)| *path == table && row.key == key);
     let of_verb = || verb.and_then(|verb| verb.rows().chain(verb.tolerated()).find(|row| row.key == key));
-    of_table.ok().map(|index| ROWS[index].1).or_else(of_verb)
+    of_table.map(|(_, row)| *row).or_else(of_verb)
 }

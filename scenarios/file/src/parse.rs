@@ -107,7 +107,9 @@ impl Scenario {
     pub fn parse(name: &str, file: &str, text: &str) -> Result<Scenario, BadScenario> {
         let unfenced = typography::without_fence(text);
         let plain = typography::plain(&unfenced);
-        let (text, outdated) = released::translated(&plain);
+        let document = toml::de::DeTable::parse(&plain).ok().map(toml::Spanned::into_inner);
+        let (text, outdated) = released::translated_from(&plain, document.as_ref());
+        let document = document.filter(|_| outdated.is_empty());
         let (text, remarks) = (&*text, RefCell::default());
         let source = Source { file, text, ends: &line_ends(text), remarks: &remarks };
         remarks.borrow_mut().extend(outdated.into_iter().map(|(at, remark)| source.error_at(at, remark)));
@@ -116,7 +118,7 @@ impl Scenario {
             return Err(source.error_at(0, "expected a scenario (leaselab scenario new writes one), found nothing"));
         }
         let story = opening_comment(text);
-        let mut reader = Reader::file(source)?;
+        let mut reader = Reader::file(source, document)?;
         let mut scenario = read_scenario(&mut reader, name, file, text, story)?;
         crate::world::faults::add_all(&mut scenario);
         reader.finish()?;
@@ -127,7 +129,7 @@ impl Scenario {
 }
 
 /// Returns the comment at the beginning of a file, without its number signs. Empty if there is none.
-fn opening_comment(text: &str) -> String {
+pub(crate) fn opening_comment(text: &str) -> String {
     let lines = text.lines().skip_while(|line| line.trim().is_empty()).take_while(|line| line.starts_with('#'));
     lines.map(|line| line.trim_start_matches('#').trim()).collect::<Vec<_>>().join("\n").trim().to_owned()
 }
@@ -162,7 +164,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
     let (groups, of_groups) = lvm::read_groups(reader, geometry, &storages)?;
     let lockspaces =
         if groups.is_empty() { areas::read_lockspaces(reader, geometry, &storages, &mut extras)? } else { of_groups };
-    let (by_name, named) = (hosts::are_called_by_name(text), &mut extras.named_hosts);
+    let (by_name, named) = (reader.has("host") && hosts::are_called_by_name(text), &mut extras.named_hosts);
     let (mut hosts, release) = hosts::read_hosts(reader, allowed, geometry.max_hosts(), &lockspaces, by_name, named)?;
     for (storage, label) in &servers {
         extras.servers.set(*storage, Some(host_named(reader, "served_by", label, &hosts)?));

@@ -156,9 +156,10 @@ impl Names<'_> {
 }
 
 impl<'a> Reader<'a> {
-    /// Parses the file, and returns its top-level table.
-    pub(crate) fn file(source: Source<'a>) -> Read<Reader<'a>> {
-        let document = DeTable::parse(source.text).map_err(|error| {
+    /// Returns the top-level table of the file, which it parses unless the caller has done so.
+    pub(crate) fn file(source: Source<'a>, parsed: Option<DeTable<'a>>) -> Read<Reader<'a>> {
+        let document = parsed.map_or_else(|| DeTable::parse(source.text).map(Spanned::into_inner), Ok);
+        let document = document.map_err(|error| {
             let at = error.span().map_or(0, |span| span.start);
             let message = error.message().lines().collect::<Vec<_>>().join(", ");
             // Mention a character that is not ASCII. It may look like another one, so a person would hardly find it.
@@ -168,7 +169,7 @@ impl<'a> Reader<'a> {
             source.error_at(at, format!("expected TOML, found a mistake{strange}: {message}"))
         })?;
         // The top-level table has no title, and begins with the file.
-        Ok(Reader::new(source, String::new(), Some(""), 0, document.into_inner()))
+        Ok(Reader::new(source, String::new(), Some(""), 0, document))
     }
 
     /// Creates a reader for which all keys of the table are unread. `title` and `at` locate the table in errors.

@@ -28,9 +28,15 @@ struct Old {
 /// Returns the text of a scenario with current words. For each outdated word, also returns its byte offset in the new
 /// text, and the remark about it.
 pub fn translated(text: &str) -> (Cow<'_, str>, Vec<(usize, String)>) {
-    // The caller parses the text again, and reports the mistake then.
-    let Ok(document) = DeTable::parse(text) else { return (Cow::Borrowed(text), Vec::new()) };
-    let mut old = old_words(document.get_ref());
+    translated_from(text, DeTable::parse(text).ok().as_ref().map(toml::Spanned::get_ref))
+}
+
+/// Like [`translated`], for a text that is already parsed. `None`: it is no TOML, which the caller reports.
+pub(crate) fn translated_from<'a>(
+    text: &'a str,
+    document: Option<&DeTable<'_>>,
+) -> (Cow<'a, str>, Vec<(usize, String)>) {
+    let mut old = document.map(old_words).unwrap_or_default();
     if old.is_empty() {
         return (Cow::Borrowed(text), Vec::new());
     }

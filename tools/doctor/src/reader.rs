@@ -110,7 +110,10 @@ impl Reader {
     /// Fails if they cannot be read.
     pub fn read(&mut self, offset: u64, length: usize) -> io::Result<&[u8]> {
         // O_DIRECT needs an aligned address, so use an aligned part of a larger buffer.
-        self.buffer.resize(length + ALIGNED, 0);
+        // The allocator has zeroed pages at hand, whereas `resize` writes each byte.
+        if self.buffer.len() < length + ALIGNED {
+            self.buffer = vec![0; length + ALIGNED];
+        }
         let start = self.buffer.as_ptr().align_offset(ALIGNED);
         let buffer = &mut self.buffer[start..start + length];
         let file = match &mut self.content {
