@@ -19,7 +19,7 @@ expect = { max_downtime = "200s" }
 "#;
 
 fn gate(io_timeout: u32) -> Report {
-    Gate::new([HOST_DIES]).set(format!("io_timeout={io_timeout}")).quick().run().expect("the scenario is valid")
+    Gate::new([HOST_DIES]).set(format!("io_timeout={io_timeout}")).seeds(0..20).run().expect("the scenario is valid")
 }
 
 /// Returns the shortest io_timeout that refutes the claim, with the report of its gate.

@@ -13,7 +13,7 @@ use model::history::Property;
 use reports::account::rule;
 use reports::weak_points::{self, WeakPoint};
 use reports::{findings, scenario_format};
-use scenarios::{Fault, Key, ProfileName, Scenario, Trigger, catalogue, worlds};
+use scenarios::{Fault, Key, ProfileName, Scenario, Trigger, catalogue, scenario_names, world_names, worlds};
 
 /// The glossary of the manual. Each row of its tables has the spellings of a term, and its meaning.
 const GLOSSARY: &str = include_str!("../docs/reference/glossary.md");
@@ -119,15 +119,11 @@ pub(crate) fn all() -> Vec<Name> {
 }
 
 /// Returns a part of [`all`] names that includes each name with one of these spellings. Reading the catalogue is slow,
-/// so this does it only if a spelling names a scenario.
+/// so this reads only the scenarios that a spelling names.
 pub(crate) fn candidates(spellings: &[&str]) -> Vec<Name> {
-    let is_scenario =
-        |word: &&str| Scenario::named(&word.trim().to_ascii_lowercase().replace([' ', '_'], "-")).is_some();
-    if spellings.iter().any(is_scenario) {
-        return all();
-    }
-    let is_named = |point: &WeakPoint| spellings.iter().any(|word| is_same_name(point.behaviour, word));
-    with(std::iter::empty(), weak_points::all().filter(is_named))
+    let is_named = |name: &str| spellings.iter().any(|word| is_same_name(name, word));
+    let scenarios = scenario_names().chain(world_names()).filter(|name| is_named(name)).filter_map(Scenario::named);
+    with(scenarios, weak_points::all().filter(|point| is_named(point.behaviour)))
 }
 
 /// Returns the names of these scenarios and weak points, and all names of the other kinds.

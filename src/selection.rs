@@ -12,7 +12,7 @@ use crate::{folders, reads};
 use inputs::Source;
 use lease_core::printable::quoted;
 use reports::scope::Skipped;
-use scenarios::{Scenario, catalogue, generated_named, nearest, sequences, worlds};
+use scenarios::{Scenario, catalogue, generated_named, nearest, scenario_names, sequences, world_names, worlds};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -168,7 +168,8 @@ pub(crate) fn runnable(
 
 /// Returns the short worlds whose names begin with `check-WORD-`.
 fn family_of_worlds(word: &str) -> Vec<Scenario> {
-    worlds().into_iter().filter(|world| is_short(world) && world.name.starts_with(&format!("check-{word}-"))).collect()
+    let prefix = format!("check-{word}-");
+    world_names().filter(|name| name.starts_with(&prefix)).filter_map(Scenario::named).filter(is_short).collect()
 }
 
 fn is_short(world: &Scenario) -> bool {
@@ -177,8 +178,7 @@ fn is_short(world: &Scenario) -> bool {
 
 /// Suggests the name of the catalogue that was probably meant, as the end of an error. Empty if no name is similar.
 pub(crate) fn did_you_mean(word: &str) -> String {
-    let names = catalogue().into_iter().chain(worlds()).map(|scenario| scenario.name).collect::<Vec<_>>();
-    let near = nearest(word, names.iter().map(String::as_str));
+    let near = nearest(word, scenario_names().chain(world_names()));
     near.map(|near| format!(" (did you mean {near}?)")).unwrap_or_default()
         + &crate::guesses::hint(word).unwrap_or_default()
 }

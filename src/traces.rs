@@ -105,7 +105,7 @@ pub(crate) fn scenario_text(path: &Path) -> Result<String, Misuse> {
     let source = Source::file(path, None);
     match read_page(&source)? {
         Some(page) => kept::scenario_in(&page).ok_or_else(|| useless_page(&source, &page)),
-        None => Ok(Trace::parse(&source.name, &read_text(&source)?).map_err(Misuse::new)?.scenario.text),
+        None => Ok(parse(&source)?.scenario.text),
     }
 }
 
@@ -158,10 +158,13 @@ pub(crate) fn read(path: &Path, real: Option<&Sanlock>) -> Result<Trace, Misuse>
 /// Reads a whole trace into memory. Unlike [`read`], it does not repeat a run of the engine with the real sanlock.
 pub(crate) fn read_as_recorded(path: &Path, real: Option<&Sanlock>) -> Result<Trace, Misuse> {
     let source = file_or_page(path)?;
-    let text = read_text(&source)?;
-    let mut trace = Trace::parse(&source.name, &text).map_err(Misuse::new)?;
+    let mut trace = parse(&source)?;
     trace.scenario.external = programs_for(&source.name, &trace, real)?;
     Ok(trace)
+}
+
+pub(crate) fn parse(source: &Source) -> Result<Trace, Misuse> {
+    Trace::parse(&source.name, &read_text(source)?).map_err(Misuse::new)
 }
 
 /// Returns the programs for a trace of a real sanlock, or `None` for a trace of the engine. Fails if the trace needs

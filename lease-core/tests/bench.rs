@@ -162,6 +162,7 @@ pub(crate) struct Bench {
     pub(crate) now: Time,
     /// All I/O that the hosts have issued, in order.
     pub(crate) issued: Vec<Io>,
+    pub(crate) profile: Profile,
     format: LeaseFormat,
 }
 
@@ -187,7 +188,7 @@ impl Bench {
             }
         };
         let hosts = (1..=hosts).map(boot).collect();
-        let mut bench = Bench { hosts, disk: Sectors::new(), now, issued: Vec::new(), format };
+        let mut bench = Bench { hosts, disk: Sectors::new(), now, issued: Vec::new(), profile, format };
         let (area, first) = init::lockspace_as(format, Geometry::S512A1M, name("LS"), 10);
         bench.put(0, &area);
         bench.disk.insert(0, first);

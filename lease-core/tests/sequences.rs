@@ -84,6 +84,16 @@ fn place(offset: u64, length: u64) -> String {
     }
 }
 
+/// A release must issue exactly the I/Os of the real daemon. `hardened` may read more in between, because its exact I/Os are
+/// a baseline: the conversations and the digests pin them.
+#[track_caller]
+fn assert_ios(log: &str, expected: &str, profile: Profile) {
+    let mut rest = expected.split(", ").peekable();
+    let mut further = log.split(", ").filter(|io| rest.next_if_eq(io).is_none());
+    let is_allowed = further.all(|io| profile == Profile::HARDENED && io.starts_with("R "));
+    assert!(is_allowed && rest.next().is_none(), "expected {expected}, found {log}");
+}
+
 fn both(check: impl Fn(LoneHost)) {
     check(LoneHost::new(Profile::SANLOCK_3_8_5));
     check(LoneHost::new(Profile::HARDENED));
@@ -121,10 +131,10 @@ fn acquire_free_is_six_ios_and_release_three() {
         for lver in 1..4 {
             host.taken_log();
             assert_eq!(host.acquire(), Ok(Answer::Acquired { lver: Lver(lver) }));
-            assert_eq!(host.taken_log(), "R area, W block 2, R area, W block 2, R area, W leader");
+            assert_ios(&host.taken_log(), "R area, W block 2, R area, W block 2, R area, W leader", host.profile);
             assert_eq!(host.acquire(), Err(Refusal::Exists));
             assert_eq!(host.release(), Ok(Answer::Done));
-            assert_eq!(host.taken_log(), "W block 2, R leader, W leader");
+            assert_ios(&host.taken_log(), "W block 2, R leader, W leader", host.profile);
             assert_eq!(host.release(), Err(Refusal::NotHeld));
         }
     });
@@ -217,7 +227,7 @@ mod shared {
             host.join().expect("joined");
             host.taken_log();
             assert_eq!(host.acquire_as(1, SHARED), Ok(Answer::Acquired { lver: Lver(1) }));
-            assert_eq!(host.taken_log(), format!("{ACQUIRE}, W block 2, {FREE}"));
+            assert_ios(&host.taken_log(), &format!("{ACQUIRE}, W block 2, {FREE}"), host.profile);
             assert!(host.block(2).mode.shared() && host.block(2).released());
             // "SH on a resource held shared locally joins without I/O."
             assert_eq!(host.acquire_as(2, SHARED), Ok(Answer::Acquired { lver: Lver(1) }));
@@ -238,7 +248,7 @@ mod shared {
             assert_eq!(host.convert(Mode::Shared), Err(Refusal::Already));
             host.taken_log();
             assert_eq!(host.convert(Mode::Exclusive), Ok(Answer::Acquired { lver: Lver(2) }));
-            assert_eq!(host.taken_log(), format!("{ACQUIRE}, W block 2"));
+            assert_ios(&host.taken_log(), &format!("{ACQUIRE}, W block 2"), host.profile);
             assert!(!host.block(2).mode.shared() && !host.block(2).released());
             assert_eq!(host.convert(Mode::Shared), Ok(Answer::Acquired { lver: Lver(2) }));
             assert_eq!(host.taken_log(), format!("W block 2, {FREE}"));
@@ -255,14 +265,14 @@ mod shared {
         host.join().expect("joined");
         host.taken_log();
         assert_eq!(host.acquire(), Err(Refusal::Again));
-        assert_eq!(host.taken_log(), format!("{ACQUIRE}, R block 5, W block 2, {FREE}"));
+        assert_ios(&host.taken_log(), &format!("{ACQUIRE}, R block 5, W block 2, {FREE}"), host.profile);
         // The hardened engine reads the delta lease as well.
         let mut host = LoneHost::new(Profile::HARDENED);
         host.shared_by(5, 77);
         host.join().expect("joined");
         host.taken_log();
         assert_eq!(host.acquire(), Err(Refusal::Again));
-        assert_eq!(host.taken_log(), format!("{ACQUIRE}, R block 5, R delta 5, W block 2, {FREE}"));
+        assert_ios(&host.taken_log(), &format!("{ACQUIRE}, R block 5, R delta 5, W block 2, {FREE}"), host.profile);
     }
 
     #[test]
@@ -290,13 +300,13 @@ mod shared {
         }
         host.taken_log();
         assert_eq!(host.acquire(), Ok(Answer::Acquired { lver: Lver(1) }));
-        assert_eq!(host.taken_log(), format!("{ACQUIRE}, R block 5, W block 5"));
+        assert_ios(&host.taken_log(), &format!("{ACQUIRE}, R block 5, W block 5"), host.profile);
         let mut host = LoneHost::new(Profile::HARDENED);
         host.shared_by(5, 0);
         host.join().expect("joined");
         host.taken_log();
         assert_eq!(host.acquire(), Ok(Answer::Acquired { lver: Lver(1) }));
-        assert_eq!(host.taken_log(), format!("{ACQUIRE}, R block 5, R delta 5"));
+        assert_ios(&host.taken_log(), &format!("{ACQUIRE}, R block 5, R delta 5"), host.profile);
         assert!(host.block(5).mode.shared(), "nobody writes another host's block");
     }
 
@@ -353,7 +363,7 @@ mod shared {
             assert_eq!(host.until_reply(), Err(Refusal::NotFound), "it holds nothing");
             host.taken_log();
             host.acquire_as(1, Terms { lvb: true, ..Terms::default() }).expect("held");
-            assert_eq!(host.taken_log(), format!("{ACQUIRE}, R block 2001"));
+            assert_ios(&host.taken_log(), &format!("{ACQUIRE}, R block 2001"), host.profile);
             host.ask(Request::SetLvb { lockspace, resource, value: vec![1; 513].into() });
             assert_eq!(host.until_reply(), Err(Refusal::TooBig));
             host.ask(set);
@@ -489,19 +499,20 @@ fn create_is_twelve_ios_and_delete_too() {
         let back = format!("{flag}R index leader, W index leader");
         for (text, area) in [("V1", 10), ("V2", 11)] {
             assert_eq!(host.index(create(text)), indexed(text, area));
-            assert_eq!(host.taken_log(), format!("{lease}, R area, W area, W entries 1, {back}"));
+            assert_ios(&host.taken_log(), &format!("{lease}, R area, W area, W entries 1, {back}"), host.profile);
         }
         let delete = |text: &str| IndexOperation::Delete { name: name(text), offset: 0 };
         assert_eq!(host.index(delete("V1")), Ok(Answer::Done));
         // The hardened engine first checks whether the resource is held.
-        assert_eq!(host.taken_log(), format!("{lease}, R area{look}, W entries 1, W area, {back}"));
+        assert_ios(&host.taken_log(), &format!("{lease}, R area{look}, W entries 1, W area, {back}"), host.profile);
         assert_eq!(host.index(delete("V1")), Err(Refusal::NotFound));
-        assert_eq!(host.taken_log(), format!("{lease}, R area, {back}"));
+        assert_ios(&host.taken_log(), &format!("{lease}, R area, {back}"), host.profile);
         assert_eq!(host.index(lookup("", 0)), indexed("", 10));
         assert_eq!(host.taken_log(), "R header, R area");
         assert_eq!(host.index(IndexOperation::Rebuild), Ok(Answer::Done));
         let log = host.taken_log();
-        assert!(log.starts_with(&format!("{lease}, R area, R leader 10, R leader 11, R leader 12")), "{log}");
+        let (start, _) = log.split_once(", R leader 13").expect("it reads each leader");
+        assert_ios(start, &format!("{lease}, R area, R leader 10, R leader 11, R leader 12"), profile);
         assert!(log.ends_with(&format!("R leader 3009, W area, {back}")), "{log}");
         assert_eq!(host.index(lookup("V2", 0)), indexed("V2", 11));
         assert_eq!(host.index(lookup("V1", 0)), Err(Refusal::NotFound));

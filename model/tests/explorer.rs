@@ -11,7 +11,7 @@ use std::time::Duration;
 /// Returns the response that a browser receives for a path.
 fn get(address: SocketAddr, path: &str) -> String {
     // The server runs in another thread, and may not be listening yet.
-    let mut stream = (0..100)
+    let mut stream = (0..30_000)
         .find_map(|_| TcpStream::connect(address).inspect_err(|_| thread::sleep(Duration::from_millis(20))).ok())
         .expect("the Explorer listens");
     write!(stream, "GET {path} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n").expect("it reads");

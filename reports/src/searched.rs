@@ -151,8 +151,8 @@ impl Search<'_> {
                 format!("expected {expected}, found that it holds in all of {states} states")
             }
             (None, _, Ruling::StaleCount) => format!(
-                "complete, but expected {} unique states, found {states}; if that is intended, set unique = {states} \
-                 in its file",
+                "complete, but expected {} unique states, found {states}; if that is intended, .ci/renew updates the \
+                 count",
                 self.searched.expected_states.unwrap_or_default()
             ),
             (None, SearchExtent::ToItsEnd, _) => format!("complete: no violation in any of {states} states"),

@@ -10,7 +10,7 @@ fn the_engine_answers_as_was_recorded() {
     let asked =
         all.iter().flat_map(|conversation| conversation.profiles().map(|profile| conversation.ask_engine(profile)));
     let different = asked.filter_map(Result::err).map(|different| different.to_string()).collect::<Vec<_>>();
-    assert!(different.is_empty(), "\n{}", different.join("\n"));
+    assert!(different.is_empty(), "\n{}\n.ci/renew updates the answers of hardened", different.join("\n"));
 }
 
 /// Returns the reason why these answers of the engine and of sanlock 5.1.1 may differ. `lines` has `; ` between them.

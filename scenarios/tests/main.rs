@@ -3,7 +3,6 @@
 mod conversations;
 #[path = "../../tests/support/depth.rs"]
 mod depth;
-mod digests;
 mod divergence;
 mod each_key;
 mod excuses;

@@ -1,6 +1,6 @@
 //! What oVirt's engine and agent do according to their sources, as the actions of a run show it.
 
-use crate::depth::{depth, is_deep};
+use crate::depth::{depth, is_deep, width};
 use model::{Action, Event, Instant, Sink};
 use scenarios::conversations::{broken_timelines, broken_timelines_in};
 use scenarios::{Case, ProfileName, Scenario, run_case};
@@ -61,7 +61,7 @@ fn a_machine_mostly_stays_stopped_after_an_error_between_two_checks() {
 
 #[test]
 fn the_timelines_hold() {
-    let broken = if is_deep() { broken_timelines() } else { broken_timelines_in(3) };
+    let broken = if is_deep() { broken_timelines() } else { broken_timelines_in(width(1, 3)) };
     let broken = broken.iter().map(ToString::to_string).collect::<Vec<_>>();
     assert!(broken.is_empty(), "\n{}", broken.join("\n"));
 }

@@ -33,8 +33,10 @@ fn check(name: &str, trace: &Trace, share: u64) -> Shrunk {
     let replayed = replayed.unwrap_or_else(|difference| panic!("{difference}"));
     assert!(replayed.same_run_as(&read), "{name}: {replayed}");
     assert!(is_minimal(&read), "{name}: a choice can be left out");
-    let again = shrink(trace, &mut || true).expect("it was shrunk a moment ago");
-    assert_eq!(again.trace.to_string(), text, "{name}: the same input, another output");
+    if crate::depth::is_wide() {
+        let again = shrink(trace, &mut || true).expect("it was shrunk a moment ago");
+        assert_eq!(again.trace.to_string(), text, "{name}: the same input, another output");
+    }
     shrunk
 }
 
@@ -90,4 +92,14 @@ fn whoever_stops_gets_the_best_so_far() {
     let text = shrunk.trace.to_string();
     let read = Trace::parse("stopped", &text).expect("it was written so");
     replay_strictly("stopped", &text, &read, &read.case(), &mut ()).expect("it went so");
+}
+
+#[test]
+fn a_limit_on_work_stops_the_search_at_the_same_trace() {
+    let scenario = Scenario::named("daemon-crash").expect("it is in the catalogue");
+    let (_, trace) = record(&Case::new(&scenario, ProfileName::Sanlock385, 0));
+    let [first, second, longer] =
+        [10_000, 10_000, 30_000].map(|actions| scenarios::shrink_within(&trace, actions, &mut || true).unwrap());
+    assert!(!first.finished && first.tried < longer.tried && longer.trace.actions < trace.actions);
+    assert_eq!((first.tried, first.trace), (second.tried, second.trace));
 }

@@ -267,8 +267,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         if !only_sums_up {
             print_answer(&answer, &subject, &again, arguments, screen)?;
         }
-        if let Some(warning) = answer.untested_owners(scenario) {
-            screen.warn(warning);
+        for warning in answer.warnings(scenario) {
+            screen.warn(&warning);
         }
         if let Some(trace) = answer.trace().cloned() {
             write_run_files(&mut answer.judged, (&trace, None), &again, &Invocation::default(), &run_files, screen)?;

@@ -92,11 +92,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 /// Adds the meanings of the names that the user asks for to an answer. If there is still nothing to explain, suggests a
 /// similar name. `in_full`: whether to give whole meanings instead of summaries.
 fn add_names(question: &str, in_full: bool, answer: &mut Answer) {
-    let mut names = names::candidates(&spellings(&subject_of(question)));
-    if answer.explanations.is_empty() && names_in(question, &names, false).is_empty() {
-        names = names::all();
-    }
-
+    let subject = subject_of(question);
+    let names = names::candidates(&spellings(&subject).into_iter().chain(words_of(&subject)).collect::<Vec<_>>());
     let found = names_in(question, &names, answer.explanations.is_empty());
     // The words of a name such as `vm-host-shut-down` can match a question by chance.
     if found.iter().any(|name| !matches!(name.kind, Kind::Term | Kind::Recipe)) {
@@ -112,12 +109,16 @@ fn add_names(question: &str, in_full: bool, answer: &mut Answer) {
         answer.unknown = Unknown::default();
     } else if answer.explanations.is_empty() {
         // Many keys are common words, so a key is the answer only if nothing else is.
-        if let Some(key) = names::scenario_key(&subject_of(question)) {
+        if let Some(key) = names::scenario_key(&subject) {
             answer.explanations.push(explanation(&key, &key.meaning, ["scenario format"; 2], &text::safe(question)));
             answer.unknown = Unknown::default();
             return;
         }
-        let near = scenarios::nearest(&subject_of(question), names.iter().map(|name| name.name.as_str()));
+        if !names::host_settings(&subject).is_empty() {
+            return;
+        }
+        let names = names::all();
+        let near = scenarios::nearest(&subject, names.iter().map(|name| name.name.as_str()));
         answer.unknown.nearest.splice(0..0, near.map(str::to_owned));
         let catalogue = names.iter().filter(|name| matches!(name.kind, Kind::Scenario | Kind::Procedure));
         let found = ::explain::search(question, catalogue.map(|name| (name.name.as_str(), name.meaning.as_str())));
@@ -145,10 +146,13 @@ fn names_in<'a>(question: &str, names: &'a [Name], by_words: bool) -> Vec<&'a Na
         return as_whole.unwrap_or_default();
     }
     // There may be several names, or a line of leaselab about a property. Other names are too common as words.
-    let words = subject.split_whitespace().map(|word| called(word.trim_matches(|char: char| !char.is_alphanumeric())));
-    let words = words.collect::<Vec<_>>();
+    let words = words_of(&subject).map(called).collect::<Vec<_>>();
     let are_all_names = words.iter().all(|names| !names.is_empty());
     words.into_iter().flatten().filter(|name| are_all_names || name.kind == Kind::Property).collect()
+}
+
+fn words_of(subject: &str) -> impl Iterator<Item = &str> {
+    subject.split_whitespace().map(|word| word.trim_matches(|char: char| !char.is_alphanumeric()))
 }
 
 /// Returns a subject, and the singulars that it may be the plural of.

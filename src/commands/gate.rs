@@ -48,6 +48,11 @@ pub(crate) struct Arguments {
     /// Make fewer runs, in about an eighth of the time. Use this while you work, and leave it out in CI
     #[arg(long)]
     quick: bool,
+    /// Simulate these seeds of each named scenario, instead of a number that depends on its cost. B is excluded; a single
+    /// number N means 0..N. The seeds that a file names under `[expect]` run, too, and an outage is still moved to
+    /// at least 20 moments. Traces and worlds are not affected
+    #[arg(long, value_name = "A..B", value_parser = crate::arguments::seeds, requires = "scenarios", conflicts_with = "sanlock")]
+    seeds: Option<std::ops::Range<u64>>,
     /// Also model-check each named scenario that has no `[check]` part, as `leaselab check FILE` does
     #[arg(long, requires = "scenarios", conflicts_with = "sanlock")]
     derive_worlds: bool,
@@ -99,6 +104,7 @@ impl Arguments {
             #[cfg(feature = "mutants")]
             mutant: self.mutant,
             ..GateOptions::new(if self.quick { Depth::Quick } else { Depth::Deep }, self.jobs.number())
+                .with_seeds(self.seeds.clone())
         }
     }
 

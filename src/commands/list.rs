@@ -370,9 +370,19 @@ fn print(kinds: &[Kind], words: &[String], filter: &Filter, screen: &mut Screen)
         let text = row.join("\n").to_lowercase();
         kinds.contains(&kind) && words.iter().all(|word| text.contains(word))
     };
-    let mut listing = listing(kinds);
-    let sections =
-        listing.retain(&is_wanted).into_iter().filter(|section| !section.rows.is_empty()).collect::<Vec<_>>();
+    let needs_only_titles =
+        words.is_empty() && !filter.verbose && !filter.json.is_printed() && filter.json.file().is_none();
+    let mut listing = listing(if needs_only_titles { &[] } else { kinds });
+    let mut sections = Vec::from(listing.retain(&is_wanted));
+    let titled = |name: &str| vec![name.to_owned(), scenarios::title_of(name).unwrap_or_default()];
+    for section in sections.iter_mut().filter(|section| needs_only_titles && kinds.contains(&section.kind)) {
+        match section.kind {
+            Kind::Scenario => section.rows.extend(scenarios::scenario_names().map(titled)),
+            Kind::World => section.rows.extend(scenarios::world_names().map(titled)),
+            _ => {}
+        }
+    }
+    sections.retain(|section| !section.rows.is_empty());
     filter.json.put(&listing, screen)?;
     if !filter.json.is_printed() {
         print_sections(&sections, filter.verbose, screen)?;
@@ -473,7 +483,7 @@ impl Section {
     /// Returns one line for each entry, with its name and description. Cuts the lines to the `width` of a terminal.
     fn brief(&self, width: Option<usize>) -> String {
         let last = self.heading.len() - 1;
-        let rows = self.rows.iter().map(|row| vec![row[0].clone(), row[last].clone()]).collect::<Vec<_>>();
+        let rows = self.rows.iter().map(|row| vec![row[0].clone(), row[row.len() - 1].clone()]).collect::<Vec<_>>();
         // A pipe gets no sentences below the table, so the heading says how to go on.
         let hint = if width.is_none() { format!("({}) ", usage(self.kind)) } else { String::new() };
         let description = format!("{}{hint}", self.heading[last]);

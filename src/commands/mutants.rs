@@ -22,7 +22,7 @@ use model::history::Property;
 use reports::markdown::{heading, row as table_row, text as plain};
 use scenarios::{
     Caught, Expected, MutantSearch, MutantTargets, ProfileName, Scenario, Trace, Verdict, all_quietly, catalogue,
-    record, shrink, worlds,
+    record, worlds,
 };
 use serde::Serialize;
 use std::path::{Path, PathBuf};
@@ -41,9 +41,9 @@ pub(crate) struct Arguments {
     /// Number of campaigns for each mutant that is caught
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=1000))]
     campaigns: u64,
-    /// Time limit for one mutant in one campaign
-    #[arg(long, value_name = "D", default_value = "60s", value_parser = duration)]
-    budget: Duration,
+    /// Time limit for one mutant in one campaign. By default, the limit is a fixed amount of work
+    #[arg(long, value_name = "D", value_parser = duration)]
+    budget: Option<Duration>,
     #[command(flatten)]
     jobs: Jobs,
     /// Fail only if fewer mutants than this are caught
@@ -58,9 +58,9 @@ pub(crate) struct Arguments {
     /// Write a shrunk trace of each caught mutant into this folder, from the shortest run that caught it
     #[arg(long = "trace", alias = "traces", value_name = "DIR")]
     traces: Option<PathBuf>,
-    /// Time limit for shrinking a trace
-    #[arg(long, value_name = "D", default_value = "20s", value_parser = duration)]
-    shrink: Duration,
+    /// Time limit for shrinking a trace. By default, the limit is a fixed amount of work
+    #[arg(long, value_name = "D", value_parser = duration)]
+    shrink: Option<Duration>,
     /// Write the results as JSON (format leaselab-mutants, version 1)
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
@@ -73,6 +73,8 @@ pub(crate) struct Arguments {
 
 /// How many rounds through the scenarios come before the state spaces.
 const ROUNDS_BEFORE_WORLDS: u64 = 2;
+/// Without `--budget`, a campaign ends after so many slices of runs, which take one or two minutes.
+const SLICES_MAX: u64 = 60_000;
 /// The largest state space that is searched, in states of the engine without a bug.
 const STATES_MAX: u64 = 450_000;
 /// The memory for a search, in bytes.
@@ -122,6 +124,7 @@ struct Report {
     format: &'static str,
     version: u32,
     campaigns: u64,
+    /// Zero: the limit was a fixed amount of work.
     budget_seconds: f64,
     built: usize,
     caught: usize,
@@ -215,7 +218,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             format: "leaselab-mutants",
             version: 1,
             campaigns: arguments.campaigns,
-            budget_seconds: arguments.budget.as_secs_f64(),
+            budget_seconds: arguments.budget.unwrap_or_default().as_secs_f64(),
             built,
             caught,
             mutants: rows,
@@ -315,8 +318,12 @@ impl Hunt<'_> {
         in_worlds: &mut Option<Option<CatchInWorld>>,
     ) -> Result<(CampaignResult, Option<Caught>), Misuse> {
         let watch = Stopwatch::start();
-        let budget = self.arguments.budget;
-        let mut go_on = || watch.elapsed() < budget && !interrupt::interrupted();
+        let mut slices = 0;
+        let mut go_on = || {
+            slices += 1;
+            let has_budget = self.arguments.budget.map_or(slices <= SLICES_MAX, |budget| watch.elapsed() < budget);
+            has_budget && !interrupt::interrupted()
+        };
         let mut seed_search = MutantSearch::new(mutant, campaign);
         let mut result = CampaignResult { campaign, ..CampaignResult::default() };
         let mut caught = None;
@@ -360,10 +367,13 @@ impl Hunt<'_> {
         }
         for scenario in self.worlds {
             let plan = scenario.check.as_ref().expect("it is a world");
-            let left = self.arguments.budget.saturating_sub(watch.elapsed());
+            // A bug in the engine may make a small state space infinite, so each search gets a third of the time left,
+            // or else a fixed number of states.
+            let left = self.arguments.budget.map(|budget| budget.saturating_sub(watch.elapsed()));
+            let states = plan.states.or(left.is_none().then_some(4 * STATES_MAX));
+            let plan = &scenarios::CheckPlan { states, ..plan.clone() };
             let search_options = check::SearchOptions {
-                // A bug in the engine may make a small state space infinite, so each gets a third of the time left.
-                budget: Some((Stopwatch::start(), left / 3)),
+                budget: left.map(|left| (Stopwatch::start(), left / 3)),
                 as_written: false,
                 ..check::SearchOptions::new(1, WORLDS_MEMORY)
             };
@@ -387,9 +397,7 @@ impl Hunt<'_> {
     /// Shrinks the trace of a run that caught a mutant, and writes it to MUTANT.trace in `folder`. A trace that cannot
     /// be shrunk is written at full length. Returns its path and its number of actions.
     fn write_shrunk_trace(&self, mutant: Mutant, trace: Trace, folder: &Path) -> Result<(String, u64), Misuse> {
-        let watch = Stopwatch::start();
-        let mut go_on = || watch.elapsed() < self.arguments.shrink && !interrupt::interrupted();
-        let mut small = match shrink(&trace, &mut go_on) {
+        let mut small = match super::shrink::within(&trace, self.arguments.shrink) {
             Ok(shrunk) => shrunk.trace,
             Err(_) => trace,
         };

@@ -14,7 +14,8 @@ use lease_core::printable::{quoted, shown};
 use model::Instant;
 use reports::account::{Account, Severity};
 use scenarios::{
-    Case, Claim, ProfileName, Replay, Run, Trace, lines_between, replay_file_strictly, replay_run, world_of,
+    Case, Claim, Line, ProfileName, Replay, Replayed, Run, RunRequest, Trace, lines_between, replay_file_strictly,
+    replay_run, world_of,
 };
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -94,18 +95,50 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             }
         };
     }
-    print_replay(&trace, &case, arguments, screen)
+    let mut listener = Listener::new(&case);
+    let replayed = replay_run(&trace, &case, &mut listener).map_err(Misuse::new)?;
+    if real.is_none()
+        && is_outdated(&trace, &replayed)?
+        && let Some(status) = retest::after_replay(&traces::parse(&source)?, &replayed, arguments, screen)?
+    {
+        return Ok(status);
+    }
+    print_replay(&trace, &case, (&replayed, listener), arguments, screen)
+}
+
+/// Whether a replay has missed the stated verdict because the engine has changed. Someone who has edited the actions
+/// wants the result of exactly those. An edit shows in their number, or in a seed that still gives the recorded run.
+fn is_outdated(trace: &dyn Run, replayed: &Replayed) -> Result<bool, Misuse> {
+    let head = trace.head();
+    if replayed.agrees_with(head) || replayed.digest == head.digest || replayed.verdict.is_own_failure() {
+        return Ok(false);
+    }
+    if head.way_of_replay() == Replay::BySeed {
+        return Ok(true);
+    }
+    let mut actions = 0;
+    let mut count = |line: &Line| {
+        actions += u64::from(matches!(line, Line::Choice { .. }));
+        true
+    };
+    trace.lines(&mut count).map_err(Misuse::new)?;
+    Ok(actions == head.actions
+        && (head.scenario.check.is_some() || RunRequest::of(&head.case()).run().outcome.digest != head.digest))
 }
 
 /// Prints the account of a replay, and compares its verdict with the one that the trace states. Returns the exit
 /// status.
-fn print_replay(trace: &dyn Run, case: &Case<'_>, arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
+fn print_replay(
+    trace: &dyn Run,
+    case: &Case<'_>,
+    (replayed, mut listener): (&Replayed, Listener<'_>),
+    arguments: &Arguments,
+    screen: &mut Screen,
+) -> Result<u8, Misuse> {
     let head = trace.head();
-    let mut listener = Listener::new(case);
-    let replayed = replay_run(trace, case, &mut listener).map_err(Misuse::new)?;
     let crash = crate::sanlock::crash_report(&replayed.verdict);
     let excuses = listener.observer.table_of_excuses();
-    let account = Account::of_replayed_run(trace, case, listener.observer, &replayed, &|| true);
+    let account = Account::of_replayed_run(trace, case, listener.observer, replayed, &|| true);
     listener.story.include_steps(&account);
     let summary = listener.story.lines(&replayed.verdict);
     described::print(&account, &described::engine_of(head), &summary, arguments.detail, screen)?;

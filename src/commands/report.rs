@@ -10,7 +10,7 @@ use crate::traces;
 use clap::Args;
 use lease_core::printable::quoted;
 use page::{Explorer, Recording, perfetto};
-use scenarios::{Renamed, Replay, Run, Verdict};
+use scenarios::{Claim, Renamed, Replay, Run, Verdict, replay_run};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -85,9 +85,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let again = format!("leaselab replay {}", file.map_or("TRACE".to_owned(), |file| quoted(&file.to_string_lossy())));
     let programs = arguments.real.given();
     let again = again + if arguments.anonymise && real.is_some() { " --sanlock PATH" } else { &programs };
-    let head = runs[0].head();
-    let doubt = (head.way_of_replay() == Replay::Impossible)
-        .then(|| format!("Not decided: the trace states \"{}\", and that cannot be judged", head.verdict));
+    let doubt = doubt_about(runs[0])?;
     output.write_text(&page_with(runs[0], explorer, &About { doubt, ..About::new(&again) })?)?;
     screen.say(&format!("Page: {}\n", output.path().display()))?;
     if !is_standard_output(output.path()) {
@@ -98,4 +96,19 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         screen.say(&format!("For https://ui.perfetto.dev: {}\n", perfetto_file.path().display()))?;
     }
     Ok(u8::from(recordings.iter().any(|recording| recording.verdict.word == Verdict::CHECKER)))
+}
+
+/// Returns the headline for a trace whose replay says nothing about the failure that it states.
+fn doubt_about(run: &dyn Run) -> Result<Option<String>, Misuse> {
+    let head = run.head();
+    let doubt = |why| format!("Not decided: the trace states \"{}\", {why}", head.verdict);
+    if head.way_of_replay() == Replay::Impossible {
+        return Ok(Some(doubt("and that cannot be judged")));
+    }
+    if head.verdict == Claim::Holds || head.scenario.external.is_some() {
+        return Ok(None);
+    }
+    let replayed = replay_run(run, &head.case(), &mut ()).map_err(Misuse::new)?;
+    let is_outdated = replayed.verdict.holds() && replayed.digest != head.digest;
+    Ok(is_outdated.then(|| doubt("but its steps no longer fit the engine")))
 }

@@ -13,7 +13,7 @@ use crate::traces;
 use clap::Args;
 use lease_core::printable::{quoted, shown};
 use reports::account::Account;
-use scenarios::{Line, Replay, Shrunk, Trace, shrink};
+use scenarios::{Line, NotShrinkable, Replay, SHRINK_ACTIONS, Shrunk, Trace, shrink_within};
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -28,9 +28,9 @@ pub(crate) struct Arguments {
     /// Where to write the shorter trace; by default beside the old one, as NAME.shrunk.trace
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Stop after this time (60s, 5m) with the shortest trace so far
-    #[arg(long, value_name = "D", default_value = "60s", value_parser = duration)]
-    budget: Duration,
+    /// Stop after this time (60s, 5m) with the shortest trace so far. By default, the limit is a fixed amount of work
+    #[arg(long, value_name = "D", value_parser = duration)]
+    budget: Option<Duration>,
     /// Accepted as in other commands. Shrinking uses one thread
     #[arg(short = 'j', long = "jobs", value_name = "N", hide = true)]
     _jobs: Option<NonZeroUsize>,
@@ -42,8 +42,7 @@ pub(crate) struct Arguments {
     force: Force,
 }
 
-/// Runs `leaselab shrink`: shrinks a trace within the time of `--budget`, writes the result, and prints its account:
-/// the headline and the steps.
+/// Runs `leaselab shrink`: shrinks a trace, writes the result, and prints its account: the headline and the steps.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let real = arguments.real.open()?;
     let file = arguments.trace.display().to_string();
@@ -58,9 +57,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     )?;
 
     interrupt::listen();
-    let budget = Budget::start(Some(arguments.budget));
-    let shrunk = shrink(&trace, &mut || budget.may_begin(&Interrupts))
-        .map_err(|why| Misuse::new(format_args!("{file}: {why}")))?;
+    let shrunk = within(&trace, arguments.budget).map_err(|why| Misuse::new(format_args!("{file}: {why}")))?;
     let mut small = shrunk.trace.clone();
     refresh_story(&mut small);
     destination.write_text(&small.to_string())?;
@@ -80,6 +77,12 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     screen.prose(&next_commands(destination.path(), &arguments.real.given()))?;
     Ok(u8::from(account.verdict.is_own_failure()))
+}
+
+/// Shrinks a trace for this long, or else for a fixed amount of work.
+pub(super) fn within(trace: &Trace, time: Option<Duration>) -> Result<Shrunk, NotShrinkable> {
+    let (budget, actions) = (Budget::start(time), if time.is_some() { u64::MAX } else { SHRINK_ACTIONS });
+    shrink_within(trace, actions, &mut || budget.may_begin(&Interrupts))
 }
 
 /// Returns the path for the shrunk trace if the user gives none: `a/b.shrunk.trace` for `a/b.trace`.

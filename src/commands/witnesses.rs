@@ -1,9 +1,12 @@
 //! `expect`: for each property that a scenario violates, finds a seed that shows the violation. Writes the witnesses
 //! into the `[expect]` part of the scenario's file.
 
+mod renew;
+
 use crate::answers::{CATALOGUE, catalogue_file};
 use crate::arguments::{Jobs, seeds};
 use crate::destination::Destination;
+use crate::harness::renewal::has_baseline;
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::screen::Screen;
@@ -23,21 +26,54 @@ pub(crate) struct Arguments {
     /// The seeds (numbers of the runs) to try, by default 0..400. B is excluded; a single number N means 0..N
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     seeds: Option<Range<u64>>,
+    /// Only update stale seeds and state counts, by default from the seeds 0..4000. Accept no further violation, and
+    /// fail if an expected one is lost
+    #[arg(long)]
+    renew: bool,
     #[command(flatten)]
     jobs: Jobs,
 }
 
-/// Runs `leaselab expect`: searches the seeds of each scenario for violations, and rewrites `[expect]` in its file
-/// if that differs. Returns the exit status: 1 if an assertion has failed, 3 after an interrupt, otherwise 0.
+/// Runs `leaselab expect`. Returns the exit status: 1 if an assertion has failed or a renewal is refused, 3 if a search
+/// has not finished, otherwise 0.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     if arguments.scenarios.is_empty() && !Path::new(CATALOGUE).exists() {
         return Err(Misuse::new("expected a scenario file, as in `leaselab expect my.toml`, found none"));
     }
     interrupt::listen();
+    let words = files_of(&arguments.scenarios);
+    let (mut files, mut long) = (Vec::new(), Vec::new());
+    for word in words.chunks(1) {
+        let is_directory = Path::new(&word[0]).is_dir();
+        for file in
+            selection::scenarios(word, if is_directory && !arguments.renew { Kind::Stories } else { Kind::Any })?
+        {
+            let plan =
+                file.check.as_ref().filter(|_| file.judged_profiles().any(|profile| has_baseline(&file, profile)));
+            match plan {
+                Some(plan) if plan.long && is_directory => long.push(file),
+                None if !arguments.renew => files.push(Kind::Stories.require(file)?),
+                _ => files.push(file),
+            }
+        }
+    }
+    let (renewed, accepting): (Vec<_>, Vec<_>) =
+        files.into_iter().partition(|file| arguments.renew || file.check.is_some());
+    if arguments.renew || !renewed.is_empty() {
+        let status = renew::run(&renewed, &long, arguments, screen)?;
+        if status != 0 || accepting.is_empty() {
+            return Ok(status);
+        }
+    }
+    accept(accepting, arguments, screen)
+}
+
+/// Searches the seeds of each scenario for violations, and rewrites `[expect]` in its file if that differs.
+fn accept(scenarios: Vec<Scenario>, arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let seeds = arguments.seeds.clone().unwrap_or(SEARCHED);
     let (mut has_asserted, mut has_differed, mut has_accepted) = (false, false, false);
     let mut has_skipped = false;
-    for mut scenario in selection::scenarios(&files_of(&arguments.scenarios), Kind::Stories)? {
+    for mut scenario in scenarios {
         for profile in scenario.judged_profiles() {
             // Within the fault model, `hardened` must not violate anything, so a scenario may not expect that. `beyond`
             // marks scenarios outside that model.

@@ -284,7 +284,7 @@ pub(crate) fn violated_property(outcome: &Outcome, seeds: u64) -> ViolatedProper
     }
 }
 
-/// A campaign from seed 0 on that gets more seeds step by step, and runs none of them twice.
+/// A campaign that gets more seeds step by step, and runs none of them twice.
 pub(crate) struct GrowingCampaign<'a> {
     /// The results so far, and the next seed in order.
     series: Series<'a>,
@@ -294,9 +294,13 @@ pub(crate) struct GrowingCampaign<'a> {
 }
 
 impl<'a> GrowingCampaign<'a> {
-    /// Begins a campaign that has run no seed yet. The seeds in `options` are ignored.
+    /// Begins a campaign that has run no seed yet. Of the seeds in `options`, only the first one matters.
     pub(crate) fn new(subject: Subject<'a>, options: CampaignOptions) -> GrowingCampaign<'a> {
-        GrowingCampaign { series: Series::new(subject, 0, Budget::start(None)), options, early: BTreeSet::new() }
+        GrowingCampaign {
+            series: Series::new(subject, options.seeds.range().start, Budget::start(None)),
+            options,
+            early: BTreeSet::new(),
+        }
     }
 
     /// Runs the witnesses of the violations that the scenario expects. They are seeds of the engine.
@@ -308,7 +312,7 @@ impl<'a> GrowingCampaign<'a> {
 
     /// Runs the seeds below `end` that are still missing, up to the first violation.
     pub(crate) fn grow_to(&mut self, end: u64, supervisor: &dyn Supervisor) {
-        self.options.seeds = Seeds::Range(0..end);
+        self.options.seeds = Seeds::Range(self.options.seeds.range().start..end);
         while supervisor.may_begin() && !self.series.is_over(&(0..end)) {
             let next = self.series.next;
             // Run up to the next seed that has already run out of order, and skip that seed.
@@ -325,7 +329,8 @@ impl<'a> GrowingCampaign<'a> {
     /// [`GrowingCampaign::grow_to`] will not repeat them.
     pub(crate) fn run_early(&mut self, seeds: &[u64], supervisor: &dyn Supervisor) {
         let next = self.series.next;
-        for seed in seeds.iter().copied().filter(|seed| *seed >= next) {
+        let done = self.options.seeds.range().start..next;
+        for seed in seeds.iter().copied().filter(|seed| !done.contains(seed)) {
             if !self.has_violation() && self.early.insert(seed) {
                 self.series.run_seeds(seed..seed + 1, &self.options, &|| supervisor.may_begin(), supervisor);
                 // `run_seeds` has advanced the series, but the seeds before this one are still missing.

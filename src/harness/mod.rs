@@ -9,6 +9,7 @@ pub(crate) mod canary;
 pub(crate) mod check;
 pub(crate) mod gate;
 pub(crate) mod origin;
+pub(crate) mod renewal;
 pub(crate) mod retest;
 pub(crate) mod stopwatch;
 pub(crate) mod supervisor;

@@ -6,7 +6,7 @@
 use clap::{Arg, Command, ValueHint};
 use clap_complete::Shell;
 use model::history::Property;
-use scenarios::{ProfileName, Scenario, catalogue, worlds};
+use scenarios::{ProfileName, scenario_names, world_names};
 
 /// The commands whose arguments are scenarios, and whether they take those for simulation and for model checking.
 const WITH_SCENARIOS: [(&str, bool, bool); 6] = [
@@ -24,8 +24,7 @@ pub(crate) fn script(shell: Shell, program: Command) -> String {
     clap_complete::generate(shell, &mut program, "leaselab", &mut generated);
     let generated = String::from_utf8_lossy(&generated).into_owned();
 
-    let names_of = |all: Vec<Scenario>| all.into_iter().map(|scenario| scenario.name).collect::<Vec<_>>().join(" ");
-    let (simulated, checked) = (names_of(catalogue()), names_of(worlds()));
+    let (simulated, checked) = (Vec::from_iter(scenario_names()).join(" "), Vec::from_iter(world_names()).join(" "));
     let commands = WITH_SCENARIOS.into_iter().map(|(path, simulates, checks)| {
         let names = simulates.then_some(simulated.as_str()).into_iter().chain(checks.then_some(checked.as_str()));
         (path, names.collect::<Vec<_>>().join(" "))

@@ -12,6 +12,7 @@ use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::selection::{self, Kind};
 use crate::settings::SettingOptions;
+use std::ops::Range;
 
 /// Tests all that some scenarios say, as `leaselab gate` does. It simulates many seeds under each profile that a scenario
 /// is about, searches a scenario with `[check]`, and repeats a trace. The result is the same on every computer.
@@ -21,6 +22,7 @@ pub struct Gate {
     sources: Vec<Source>,
     settings: Vec<String>,
     depth: Depth,
+    seeds: Option<Range<u64>>,
     jobs: usize,
     derives_worlds: bool,
 }
@@ -29,12 +31,17 @@ impl Gate {
     /// Prepares the deep gate for these files, folders, texts or names.
     pub fn new(sources: impl IntoIterator<Item = impl Into<Source>>) -> Gate {
         let sources = sources.into_iter().map(Into::into).collect();
-        Gate { sources, settings: Vec::new(), depth: Depth::Deep, jobs: cores(), derives_worlds: false }
+        Gate { sources, settings: Vec::new(), depth: Depth::Deep, seeds: None, jobs: cores(), derives_worlds: false }
     }
 
     /// Makes fewer runs, as `--quick` does.
     pub fn quick(self) -> Gate {
         Gate { depth: Depth::Quick, ..self }
+    }
+
+    /// Simulates these seeds of each scenario, as `--seeds` does.
+    pub fn seeds(self, seeds: Range<u64>) -> Gate {
+        Gate { seeds: Some(seeds), ..self }
     }
 
     /// Also model-checks each scenario without `[check]`, as [`ModelCheck`](super::ModelCheck) does.
@@ -67,6 +74,9 @@ impl Gate {
         if self.sources.is_empty() {
             return Err(Misuse::new("expected a scenario to test, found none"));
         }
+        if let Some(seeds) = self.seeds.as_ref().filter(|seeds| seeds.is_empty()) {
+            return Err(Misuse::new(format_args!("expected at least one seed, found {seeds:?}")));
+        }
         let (given, settings) = (Given::of(&self.sources)?, SettingOptions::parse(&self.settings)?);
         let inputs = Inputs::sort(&given.words, &[])?;
         let traces = inputs.traces.iter().map(|file| Regression::read(file, None)).collect::<Result<Vec<_>, _>>()?;
@@ -82,8 +92,8 @@ impl Gate {
             canary::scenario(),
         );
 
-        let mut findings =
-            minimum::run(&selection, &canary, GateOptions::new(self.depth, self.jobs), &invocation, &Unattended)?;
+        let options = GateOptions::new(self.depth, self.jobs).with_seeds(self.seeds.clone());
+        let mut findings = minimum::run(&selection, &canary, options, &invocation, &Unattended)?;
         findings.take_self_tests(&canary);
         findings.test_traces(&traces, false, &Unattended);
         warnings.extend(findings.unused_settings(&invocation).map(str::to_owned));

@@ -1,6 +1,6 @@
 //! `tune`, `what-if` and the page of an incident give one advice, and the engine confirms it.
 
-use crate::support::{depth, folder, json, leaselab_in, read, stdout, unwrapped};
+use crate::support::{depth, folder, json, leaselab_in, read, stdout, unwrapped, width};
 use scenarios::{RandomStream, Range};
 use serde_json::Value;
 use std::fmt::Write as _;
@@ -168,12 +168,12 @@ fn check_incidents(name: &str, count: u64) {
     let mut counts = std::collections::BTreeMap::<_, u64>::new();
     kinds.into_iter().for_each(|kind| *counts.entry(kind).or_default() += 1);
     println!("{counts:?}");
-    assert!(counts.len() >= depth(2, 3), "{counts:?}");
+    assert!(counts.len() >= width(1, depth(2, 3)), "{counts:?}");
 }
 
 #[test]
 fn drawn_incidents_get_one_advice() {
-    check_incidents("advice-drawn", depth(2, 10));
+    check_incidents("advice-drawn", width(1, depth(2, 10)));
 }
 
 #[test]

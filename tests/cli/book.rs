@@ -4,6 +4,7 @@ mod commands;
 mod figures;
 mod links;
 mod readme;
+mod renewal;
 mod repeats;
 mod tables;
 
@@ -11,6 +12,8 @@ pub(crate) use commands::desk;
 
 use crate::support::{LEASELAB, folder, output, root};
 use std::path::{Path, PathBuf};
+
+const RENEW: &str = "If the change is intended, run .ci/renew";
 
 /// All files below a folder whose names end like this, except what is built there.
 pub(crate) fn files(folder: &Path, extension: &str, found: &mut Vec<PathBuf>) {
@@ -34,6 +37,10 @@ struct Page {
 impl Page {
     fn read(name: &str) -> Page {
         Page { name: name.to_owned(), text: std::fs::read_to_string(root().join(name)).expect(name) }
+    }
+
+    fn made_up(text: &str) -> Page {
+        Page { name: "made-up".to_owned(), text: text.to_owned() }
     }
 
     fn all() -> Vec<Page> {
@@ -81,5 +88,4 @@ fn the_tutorial_works() {
     tables::check_fault_model();
     tables::check_weak_points();
     tables::check_machines();
-    tables::check_reductions();
 }

@@ -3,7 +3,7 @@
 mod host;
 
 use crate::stated_cluster::is_red;
-use crate::support::{folder, is_deep, json, run, unwrapped};
+use crate::support::{folder, is_deep, is_wide, json, run, unwrapped, width};
 use host::Host;
 use scenarios::{Product, ProfileName, Site, Transport};
 use serde_json::Value;
@@ -22,7 +22,9 @@ fn sites() -> Vec<Site> {
             }
         }
     }
-    sites
+    // For LVM, `tune` also makes the 750 runs of its comparison.
+    sites.retain(|site| site.product != Product::Lvm || is_wide());
+    sites.into_iter().step_by(width(3, 1)).collect()
 }
 
 /// What `tune` has printed, and the scenario of its outages.
@@ -87,7 +89,7 @@ impl Advice {
     }
 
     fn is_green_on(&self, host: &Host) -> bool {
-        host.settings().iter().all(|settings| !is_red(&self.scenario, settings, 24))
+        host.settings().iter().all(|settings| !is_red(&self.scenario, settings, width(12, 24)))
     }
 
     fn assert_gate_is_green_on(&self, host: &Host) {
@@ -143,7 +145,9 @@ fn the_steps_of_tune_give_a_green_host_and_need_each_required_setting() {
 fn so_do_those_for_another_watchdog_and_for_a_long_outage() {
     let site = |product, profile| Site::new(product, Transport::Iscsi, 2, profile);
     follow_tune("carried-long", site(Product::Ovirt, ProfileName::Sanlock51), "--length 180s --watchdog 70");
-    follow_tune("carried-long", site(Product::Ovirt, ProfileName::Sanlock385), "--length 300s");
+    if is_wide() {
+        follow_tune("carried-long", site(Product::Ovirt, ProfileName::Sanlock385), "--length 300s");
+    }
 }
 
 /// An operator has raised only the io_timeout.

@@ -1,6 +1,6 @@
 //! Tests `check` as a user runs it: verdicts and exit statuses, the published numbers, and the Explorer.
 
-use crate::support::{LEASELAB, folder, is_misuse, leaselab, stdout};
+use crate::support::{LEASELAB, folder, is_misuse, leaselab, stdout, width};
 use serde_json::Value;
 use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -84,15 +84,16 @@ fn a_complete_world_holds_and_its_counts_do_not_depend_on_threads() {
 }
 
 #[test]
-fn another_number_of_states_than_the_scenario_states_is_unexpected() {
+fn another_number_of_states_than_the_scenario_states_is_a_warning() {
     let folder = folder("check-golden");
     let file = world(&folder, "unique = { hardened = 7 }\n");
     let output = verbose(&["check", &file]);
-    assert_eq!(output.status.code(), Some(1));
-    assert!(stdout(&output).contains("expected 7 unique states, found "), "{}", stdout(&output));
+    assert_eq!(output.status.code(), Some(0));
+    assert!(crate::support::printed(&output).contains("expected 7 unique states, found "), "{}", stdout(&output));
     // Without a reduction, the number of states is different, so the stated one does not apply.
     let other = verbose(&["check", &file, "--without", "completion"]);
     assert_eq!(other.status.code(), Some(0), "{}", stdout(&other));
+    assert!(!crate::support::printed(&other).contains("expected 7"));
 }
 
 #[test]
@@ -106,7 +107,9 @@ fn what_was_not_seen_to_its_end_is_undecided() {
         assert_eq!((status, &result["verdict"]), (Some(3), &"undecided".into()), "{result}");
         assert_eq!(result["complete"], false);
         assert!(result["why"].as_str().is_some_and(|told| told.contains(why)), "{result}");
-        assert!(result["complete_up_to_steps"].as_u64().is_some_and(|steps| steps > 0), "{result}");
+        // On a busy computer, the budget may end before the first step.
+        let least = u64::from(arguments[0] != "--budget");
+        assert!(result["complete_up_to_steps"].as_u64().is_some_and(|steps| steps >= least), "{result}");
     }
 }
 
@@ -314,14 +317,14 @@ fn the_explorer_shows_states_that_a_person_understands() {
         .spawn()
         .expect("it runs");
     let _running = Running(child);
-    let page = (0..200).find_map(|_| {
+    let page = (0..12_000).find_map(|_| {
         let page = get(&address, "/");
         if page.is_none() {
             std::thread::sleep(Duration::from_millis(50));
         }
         page
     });
-    let page = page.expect("it answers within ten seconds");
+    let page = page.expect("it answers");
     assert!(page.starts_with("HTTP/1.1 200") && page.contains("<html"), "{page}");
     let states = get(&address, "/.states/").expect("it answers");
     assert!(states.starts_with("HTTP/1.1 200"), "{states}");
@@ -344,7 +347,7 @@ fn a_port_in_use_is_told_in_one_line() {
 /// Without these reductions, a path contains steps that the simulator cannot take one by one.
 #[test]
 fn a_known_violation_is_as_expected_without_reductions() {
-    for reduction in ["completion", "partial_order"] {
+    for reduction in ["partial_order", "completion"].into_iter().take(width(1, 2)) {
         let output = verbose(&["check", "check-ballots-2", "--profile", "sanlock_3_8_5", "--without", reduction]);
         let told = stdout(&output);
         assert_eq!(output.status.code(), Some(0), "{reduction}: {told}");

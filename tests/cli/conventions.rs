@@ -4,7 +4,7 @@
 use crate::gate::SHORT_SPLIT_BRAIN;
 use crate::support::{
     LEASELAB, assert_misuse, check, command, folder, is_misuse, leaselab, leaselab_in, leaselab_reading, shell, stderr,
-    stdout,
+    stdout, width,
 };
 use expect_test::expect;
 use serde_json::Value;
@@ -71,8 +71,8 @@ fn a_dash_is_standard_output_and_leaves_it_to_its_file() {
         ("check check-host-ids-equal", "--json", json),
         ("check check-ballots-2-crashes --without own_vote", "--trace", trace),
         ("check check-host-ids-equal --profile sanlock_3_8_5 --root-causes", "-o", "#"),
-        ("gate check-host-ids-equal --quick", "--json", json),
-        ("gate check-host-ids-equal --quick", "--report", "scenario"),
+        ("gate ROOT/examples/outage.toml --seeds 1", "--json", json),
+        ("gate ROOT/examples/outage.toml --seeds 1", "--report", "scenario"),
         ("merge part.json", "--junit", xml),
         ("shrink short.trace --budget 100ms", "-o", trace),
         ("report short.trace", "-o", page),
@@ -199,7 +199,7 @@ fn each_answer_has_a_headline_in_colour_which_is_all_that_quiet_prints() {
         "check check-host-ids-equal",
         "replay short.trace",
         "replay short.trace --expect holds",
-        "replay short.trace --expect holds --profile hardened",
+        width("replay short.trace --expect violated", "replay short.trace --expect holds --profile hardened"),
         "merge part.json",
         "tune --outages 12 --length lognormal:8s:1",
         "what-if vm-storage-loss --set io_timeout=20 --seeds 2",
@@ -217,7 +217,7 @@ fn each_answer_has_a_headline_in_colour_which_is_all_that_quiet_prints() {
         let rest = ["\x1b[0m", "\x1b[1m", "\x1b[36m"].iter().fold(rest.to_owned(), |text, it| text.replace(it, ""));
         assert_eq!(rest, text[headline.len()..], "{call}");
     }
-    let gate = stdout(&leaselab_in(&folder, "gate check-host-ids-equal --quick -q --color always"));
+    let gate = stdout(&leaselab_in(&folder, "gate ROOT/examples/outage.toml --seeds 1 -q --color always"));
     assert!(gate.starts_with("\x1b[1;32mGREEN") && gate.lines().count() == 1, "{gate}");
     // The first search alone would be an all-clear.
     let several = leaselab("check check-host-ids-equal check-ballots-2-crashes --without own_vote -q");
@@ -226,8 +226,8 @@ fn each_answer_has_a_headline_in_colour_which_is_all_that_quiet_prints() {
 
 #[test]
 fn quiet_hides_the_progress() {
-    let call = "simulate power-loss --budget 300ms -j 1";
-    assert!(on_terminal(call, ("NO_COLOR", "1")).contains("\x1b[K"));
+    let mut calls = (0..8).map(|attempt| format!("simulate power-loss --budget {}ms -j 1", 300 << attempt));
+    let call = calls.find(|call| on_terminal(call, ("NO_COLOR", "1")).contains("\x1b[K")).expect("it shows progress");
     assert!(!on_terminal(&format!("{call} -q"), ("NO_COLOR", "1")).contains('\x1b'));
 }
 
@@ -241,7 +241,7 @@ fn an_error_in_the_arguments_is_one_readable_line() {
         "#]],
     );
     for (call, part) in [
-        ("replay bug.trace --seeds 2", "unexpected argument '--seeds'; it is an option of simulate, "),
+        ("replay bug.trace --seeds 2", "unexpected argument '--seeds'; it is an option of gate, simulate, "),
         ("-j 2 simulate", "'-j'; it must come after simulate."),
         ("simlate", "'simlate' (did you mean simulate?)."),
         ("scenario", "expected one of the subcommands "),

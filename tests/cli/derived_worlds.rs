@@ -1,7 +1,8 @@
 //! `check` takes an ordinary scenario, and says what its worlds have covered.
 
 use crate::support::{
-    assert_has, assert_misuse, depth, folder, is_deep, json, leaselab_in, read, root, run, sanlock_is_installed,
+    assert_has, assert_misuse, depth, folder, is_deep, is_wide, json, leaselab_in, read, root, run,
+    sanlock_is_installed, width,
 };
 use scenarios::{Case, DerivedWorlds};
 use std::path::PathBuf;
@@ -112,8 +113,11 @@ fn no_fix_is_suggested_for_a_path_that_breaks_an_assumption() {
 fn a_gate_and_a_folder_derive_worlds_only_on_request() {
     let file = "cluster.hosts = 2\nrun = { profile = 'sanlock_3_8_5', duration = '60s' }\nworkload.style = 'failover'";
     let folder = desk("request", file);
-    run(&folder, "gate all --quick", 0);
-    assert_has(&run(&folder, "gate all --quick --derive-worlds --junit j.xml", 1), &["leaselab check all/my.toml"]);
+    run(&folder, "gate all --quick FEW", 0);
+    assert_has(
+        &run(&folder, "gate all --quick --seeds 6 --derive-worlds --junit j.xml", 1),
+        &["leaselab check all/my.toml"],
+    );
     assert_has(&read(&folder.join("j.xml")), &["name=\"my\"", "name=\"my-worlds\""]);
     assert_misuse(&leaselab_in(&folder, "check all"), &["--derive-worlds"]);
     run(&folder, "check all --derive-worlds", 1);
@@ -123,20 +127,20 @@ fn a_gate_and_a_folder_derive_worlds_only_on_request() {
 #[test]
 fn the_command_that_repeats_a_derived_world_has_the_settings() {
     let file = "cluster.hosts = 2\nrun = { profile = 'sanlock_3_8_5', duration = '60s' }\nworkload.style = 'failover'";
-    let (folder, again) = (desk("set", file), "check all/my.toml --set io_timeout=7 --profile sanlock_3_8_5");
-    assert_has(&run(&folder, "gate all --quick --derive-worlds --set io_timeout=7", 1), &[again]);
+    let (folder, again) = (desk("set", file), "check all/my.toml --set io_timeout=5 --profile sanlock_3_8_5");
+    assert_has(&run(&folder, "gate all --quick --seeds 6 --derive-worlds --set io_timeout=5", 1), &[again]);
     assert_has(
         &run(&folder, &format!("{again} --trace my.trace"), 1),
-        &[again, "--set io_timeout=7 --profile hardened"],
+        &[again, "--set io_timeout=5 --profile hardened"],
     );
-    assert_has(&read(&folder.join("my.trace")), &["io_timeout = 7"]);
+    assert_has(&read(&folder.join("my.trace")), &["io_timeout = 5"]);
 }
 
 #[test]
 fn a_file_without_worlds_is_named_by_the_gate_and_by_the_library() {
     let folder = desk("one-host", "cluster.hosts = 1\nrun.duration = '60s'");
     let warning = "my (hardened) was not model-checked: no two hosts";
-    assert_has(&run(&folder, "gate all --quick --derive-worlds", 0), &[warning]);
+    assert_has(&run(&folder, "gate all --quick --seeds 6 --derive-worlds", 0), &[warning]);
     let check = || leaselab::ModelCheck::new(folder.join("all")).derive_worlds().run();
     assert!(check().is_err());
     std::fs::write(folder.join("all/two.toml"), "cluster.hosts = 2\nrun.profile = 'sanlock_3_8_5'").unwrap();
@@ -160,7 +164,9 @@ fn a_world_has_the_faults_of_its_file_or_names_the_difference() {
         let file = format!("run.profile = 'sanlock_3_8_5'\ncluster.hosts = 2\n{faults}");
         run(&desk("difference", &file), "check all/my.toml --property I-EX", 1)
     };
-    assert_has(&check("faults.split-read.lasts = '15s'"), &["Two hosts"]);
+    if is_wide() {
+        assert_has(&check("faults.split-read.lasts = '15s'"), &["Two hosts"]);
+    }
     assert_has(&check("faults.writes-fail = {}"), &["more than the file allows", "a read that fails"]);
     let file = "cluster.hosts = 2\nexpect.beyond = true\nfaults.late-write = {}\n[[event]]\nat = '59s'\nhost = 'A'\n\
                 do = 'io'\nio = 'write'\narea = 'delta'\neffect = '1s'\nanswer = '10ms'\ntwice = true";
@@ -171,11 +177,11 @@ fn a_world_has_the_faults_of_its_file_or_names_the_difference() {
 
 #[test]
 fn each_scenario_with_two_hosts_has_valid_worlds() {
-    let drawn =
-        (0..depth(60, 600)).flat_map(|seed| ["generated", "generated5"].map(|series| format!("{series}-{seed}")));
+    let drawn = (0..width(10, depth(60, 600)))
+        .flat_map(|seed| ["generated", "generated5"].map(|series| format!("{series}-{seed}")));
     let all = scenarios::catalogue().into_iter().chain(drawn.filter_map(|name| scenarios::generated_named(&name)));
     let mut wrong = Vec::new();
-    for scenario in all.filter(|scenario| scenario.hosts.len() > 1) {
+    for scenario in all.filter(|scenario| scenario.hosts.len() > 1).step_by(width(4, 1)) {
         let is_valid = |(_, world): &(_, scenarios::Scenario)| {
             let case = Case::new(world, world.usual_profile(), 0);
             case.setup.check(&case.limits)

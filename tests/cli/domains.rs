@@ -1,7 +1,7 @@
 //! Tests leaselab's commands for oVirt's storage domains: makes domains in a temporary folder, and reads them.
 //! `domains.txt` has the commands with their expected answers, and explains its form.
 
-use crate::support::{folder, leaselab_in, stderr, stdout, unwrapped};
+use crate::support::{folder, leaselab_in, stderr, stdout, unwrapped, width};
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::Path;
@@ -11,7 +11,8 @@ const TEXT: &str = include_str!("domains.txt");
 #[test]
 fn the_commands_for_domains_answer_as_written() -> io::Result<()> {
     let folder = folder("domain-commands");
-    let lines = (1..).zip(TEXT.lines()).filter(|(_, line)| !line.is_empty() && !line.starts_with('#'));
+    let text = width(TEXT.split_once("# --- The holes of vdsm").expect("it is the last part").0, TEXT);
+    let lines = (1..).zip(text.lines()).filter(|(_, line)| !line.is_empty() && !line.starts_with('#'));
     // The last command, its answer, and how much of the answer the lines so far have matched.
     let (mut command, mut answer, mut matched_until) = ("", String::new(), 0);
     for (number, line) in lines {

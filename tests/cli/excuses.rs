@@ -53,7 +53,7 @@ fn a_run_its_page_and_its_replay_name_their_excuses() {
 #[test]
 fn the_file_of_a_gate_counts_the_excuses() {
     let folder = &with_scenario("excuses-gate");
-    answer(folder, "gate --quick own.toml --report gate.txt");
+    answer(folder, "gate --quick --seeds 6 own.toml --report gate.txt");
     let text = unwrapped(&read(&folder.join("gate.txt")));
     assert!(text.contains("damaged-area I-STATUS") && text.contains("answers judged without an excuse"), "{text}");
 }

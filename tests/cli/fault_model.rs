@@ -1,7 +1,8 @@
 //! The simulator and the worlds have the faults that the manual names, and an answer names a broken assumption.
 
 use crate::support::{
-    assert_has, assert_misuse, depth, folder, leaselab_in, printed, read, root, run, sanlock_5, sanlock_is_installed,
+    assert_has, assert_misuse, depth, folder, is_wide, leaselab_in, printed, read, root, run, sanlock_5,
+    sanlock_is_installed, width,
 };
 use scenarios::Scenario;
 use std::path::PathBuf;
@@ -45,8 +46,10 @@ fn faults_beside_check_count() {
 fn a_world_has_reads_that_time_out_or_says_that_it_has_none() {
     let folder = desk("slow-read", &case("one-slow-read"));
     run(&folder, "simulate my.toml --profile hardened --property I-EX --seed 0", 1);
-    assert_has(&run(&folder, "check my.toml", 1), &["I-EX is violated"]);
-    assert_has(&run(&folder, "check check-ballots-2 --without retract", 0), &["such as a read that times out."]);
+    if is_wide() {
+        assert_has(&run(&folder, "check my.toml", 1), &["I-EX is violated"]);
+    }
+    assert_has(&run(&folder, "check check-ballots-2 --without retract --bfs", 0), &["such as a read that times out."]);
     run(&folder, "check check-ballots-2-errors --without retract --property I-EX", 1);
 }
 
@@ -104,8 +107,8 @@ fn a_write_lands_after_its_answer_only_beyond_the_fault_model() {
 
 #[test]
 fn the_checker_and_random_runs_find_two_owners_by_a_stray_write() {
-    for lands in ["after-error", "twice"] {
-        for leases in ["classic", "caw"] {
+    for (lands, leases) in [("after-error", ["caw", "classic"]), ("twice", ["classic", "caw"])] {
+        for leases in &leases[..width(1, 2)] {
             let file = format!(
                 "cluster.hosts = 2\nlockspace = [{{ leases = '{leases}' }}]\nworkload.shared_one_in = 2\nexpect.beyond = true\n\
                  faults.late-write = {{ lands = '{lands}', one_in = 8, lasts = '1s..30s' }}\nrun.profile = 'hardened'"
@@ -147,7 +150,7 @@ fn a_created_lease_raises_no_false_alarm() {
 #[test]
 fn the_first_world_of_paxos_has_two_owners_without_each_of_five_fixes() {
     let fixes = ["own_vote", "retract", "damaged_block", "outstanding_write", "winner"];
-    for fix in &fixes[..depth(2, 5)] {
+    for fix in &fixes[..width(1, depth(2, 5))] {
         let file = format!("{}[behaviours]\nwithout = ['{fix}']\n[run]\nprofile = 'hardened'", plain("check-paxos-2"));
         let folder = folder("fault-model-paxos");
         std::fs::write(folder.join("check-paxos-2.toml"), file).unwrap();
@@ -165,16 +168,23 @@ fn hardened_holds_where_sanlock_needs_an_assumption() {
         (format!("{ballots}[faults.late-write]"), "check my.toml"),
         (format!("{ballots}[faults.cut]"), "check my.toml"),
         ("[faults.hang-up]".to_owned(), "simulate my.toml --seeds 40"),
-    ] {
+    ]
+    .into_iter()
+    .skip(width(1, 0))
+    {
         let folder = desk("not-needed", &file);
         run(&folder, &format!("{command} --profile hardened"), 0);
-        run(&folder, &format!("{command} --profile sanlock_3_8_5"), 1);
+        run(&folder, &format!("{command} --profile sanlock_3_8_5 -q"), 1);
     }
 }
 
 /// The shortest path on which such a vote blocks the lease is among the nearest 1.7 million states.
 #[test]
 fn a_failed_acquire_withdraws_the_vote_that_a_third_host_has_adopted() {
+    run(&folder("fault-model-replaced"), "simulate replaced-vote-is-adopted --seeds 4", 0);
+    if !is_wide() {
+        return;
+    }
     let world = "cluster.hosts = 3\nresource = [{ num_hosts = 3 }]\n\
                  check = { world = 'ballots', acquires = 1, errors = 1, residue = true, states = 2_000_000 }";
     assert_has(

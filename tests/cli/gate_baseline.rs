@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 const CALM: &str =
     "[cluster]\nhosts = 2\nio_timeout = 10\n[run]\nprofile = \"hardened\"\nduration = \"25s\"\nheal = false\n";
-const GATE: &str = "gate own.toml --quick --baseline old --cache cache";
+const GATE: &str = "gate own.toml --quick --seeds 4 --baseline old --cache cache";
 
 fn desk(name: &str) -> PathBuf {
     let folder = folder(name);

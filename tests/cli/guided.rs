@@ -51,7 +51,7 @@ fn a_route_with_several_branches_repeats_its_run() {
     let (_, answer) = run(&folder, &format!("{search} --trace found.trace"));
     let again = command_after(&answer, "Again:");
     assert!(again.split_once(" --route ").is_some_and(|(_, route)| route.contains(',')), "{answer}");
-    run(&folder, &format!("{again} --trace again.trace"));
+    run(&folder, &format!("{again} --trace again.trace -q"));
     assert!(read(&folder.join("found.trace")) == read(&folder.join("again.trace")));
     assert_eq!(run(&folder, "replay found.trace --strict").0, Some(0));
 }
@@ -87,7 +87,7 @@ fn the_parts_of_a_guided_search_merge_to_the_whole() {
 
 #[test]
 fn a_guided_search_without_a_find_claims_no_rarity() {
-    let (status, answer) = run(&folder("guided-holds"), "simulate swarm-shared --guided --seeds 1");
+    let (status, answer) = run(&folder("guided-holds"), "simulate free-leader-fails-once --guided --seeds 1");
     assert_eq!(status, Some(0), "{answer}");
     assert!(answer.lines().next().is_some_and(|line| line.ends_with(" guided runs.")), "{answer}");
     assert!(!answer.contains("confidence") && !answer.contains("median"), "{answer}");

@@ -4,7 +4,7 @@ mod raw;
 
 use crate::one_verdict::all_agree;
 use crate::support::{
-    assert_misuse, depth, folder, is_deep, json, leaselab_in, printed, read, root, stdout, unwrapped,
+    assert_misuse, depth, folder, is_deep, json, leaselab_in, printed, read, root, stdout, unwrapped, width,
 };
 use model::history::Symptom;
 use scenarios::{Case, ProfileName, RunRequest, Scenario, Verdict, generated, simulate};
@@ -98,7 +98,7 @@ fn an_answer_begins_with_the_harm() {
             ("ovirt-75", "simulate it.toml", 0, "No split brain in 100 runs. sanlock killed 153 VMs."),
         ),
         ("ovirt-75", "simulate it.toml --seed 1", 0, "web was down for 109 seconds"),
-        ("lease-75", "gate it.toml --quick", 0, "runs: sanlock killed"),
+        ("lease-75", "gate it.toml --quick FEW", 0, "runs: sanlock killed"),
         ("incus-75", "simulate it.toml --seeds 5", 0, "5 volumes were down for up to 75 s"),
         (
             "slow-storage",
@@ -130,7 +130,7 @@ fn downtime_includes_the_wait_for_the_storage() {
 
 #[test]
 fn forbidden_harm_is_a_violation() {
-    for (name, line, symptom, words) in FORBIDDEN {
+    for (name, line, symptom, words) in FORBIDDEN.into_iter().step_by(width(2, 1)) {
         let folder = folder_with("harm-forbidden", &format!("{}\n[expect]\n{line}\n", text_of(name)));
         let text = answer(&folder, "simulate it.toml --seeds 5 --property I-UP --trace run.trace", 1);
         assert!(text.contains(words), "{name} {line}\n{text}");
@@ -145,7 +145,7 @@ fn a_forbidden_kill_is_the_same_in_each_form() {
     let text = text_of("lease-75").replace("500s", "220s") + "[expect]\nnever = ['kill']\n";
     let folder = folder_with("harm-forms", &text);
     let (text, page) = all_agree(&folder, "simulate it.toml --seeds 5", "I-UP");
-    for text in [text, page, answer(&folder, "gate it.toml --quick", 1)] {
+    for text in [text, page, answer(&folder, "gate it.toml --quick --seeds 6", 1)] {
         assert!(unwrapped(&text).contains("sanlock killed the program with lease R1"), "{text}");
     }
 }

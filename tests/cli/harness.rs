@@ -1,6 +1,6 @@
 //! Tests `Gate` and `ModelCheck`, and that they agree with the commands.
 
-use crate::support::{folder, json, leaselab_in, printed, read, root, run, sample, stdout};
+use crate::support::{folder, is_wide, json, leaselab_in, printed, read, root, run, sample, stdout};
 use leaselab::{Gate, ModelCheck, ProfileName, Report};
 use reports::results::CampaignVerdict;
 use scenarios::Scenario;
@@ -31,6 +31,11 @@ pub(crate) fn again(text: &str) -> &str {
     text.lines().find_map(|line| line.strip_prefix("Again: leaselab ")).unwrap_or_else(|| panic!("{text}"))
 }
 
+/// Does what `FEW` does for a command.
+fn few_seeds(gate: Gate) -> Gate {
+    if is_wide() { gate } else { gate.seeds(0..6) }
+}
+
 fn ballots_without_expect() -> String {
     let text = Scenario::named("check-ballots-2").unwrap().text;
     text[..text.find("\n[expect]").unwrap()].to_owned()
@@ -49,8 +54,8 @@ fn library_and_program_agree_on_files_and_recipes() {
     let folder = folder("harness-agree");
     let gate = |text: &str| {
         std::fs::write(folder.join("own.toml"), text).unwrap();
-        let report = Gate::new([folder.join("own.toml")]).quick().run().unwrap();
-        assert_same_verdicts(&report, &folder, "gate own.toml --quick");
+        let report = few_seeds(Gate::new([folder.join("own.toml")]).quick()).run().unwrap();
+        assert_same_verdicts(&report, &folder, "gate own.toml --quick FEW");
         report
     };
     let others = stems_in("tests/data/untested").into_iter().filter(|name| !RED.contains(&name.as_str()));
@@ -72,9 +77,9 @@ fn library_and_program_agree_on_worlds() {
     assert!(!report.is_green() && report.trace().is_some(), "{report}");
     assert_same_verdicts(&report, &folder, again(&report.to_string()));
 
-    let report = ModelCheck::new("check-broken-early-takeover").run().unwrap();
+    let report = ModelCheck::new("check-broken-lost-writes").run().unwrap();
     report.assert_green();
-    assert_same_verdicts(&report, &folder, "check check-broken-early-takeover");
+    assert_same_verdicts(&report, &folder, "check check-broken-lost-writes");
     let unfinished = ModelCheck::new("check-ballots-3").max_bytes(1 << 20).run().unwrap();
     assert!(!unfinished.is_green() && unfinished.results()[0].verdict == CampaignVerdict::Undecided);
 }

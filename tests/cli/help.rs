@@ -1,7 +1,7 @@
 //! Tests the help: its groups, and that its examples work. The tests of `src/help.rs` check that each command has one.
 
 use crate::book::desk;
-use crate::support::{folder, is_deep, leaselab, output, read, root, shell, stderr, stdout, unwrapped};
+use crate::support::{folder, is_deep, is_wide, leaselab, output, read, root, shell, stderr, stdout, unwrapped};
 
 /// Examples that are only parsed, because they need a real sanlock, a host, a feature or more than seconds.
 const NOT_RUN: [&str; 5] = ["gate --quick", "doctor /rhev/", "confirm ", "compare-daemon ", "mutants "];
@@ -28,6 +28,8 @@ fn the_examples_work_in_their_order() {
     let examples = read(&root().join("src/examples.txt"));
     let calls = examples.lines().filter(|line| !line.is_empty() && !line.starts_with(['#', '[']));
     let calls = calls.filter(|call| is_deep() || !SLOW.iter().any(|part| call.contains(part)));
+    let is_wide = is_wide();
+    let calls = calls.filter(|call| is_wide || !call.starts_with("leaselab tune") && !call.contains("my.toml --seeds"));
     for call in calls.filter(|call| !NOT_RUN.iter().any(|start| call.starts_with(&format!("leaselab {start}")))) {
         let done = shell(&folder, call);
         // Only these show a violation that nothing expects.

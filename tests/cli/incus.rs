@@ -58,7 +58,11 @@ fn two_writers_of_a_shared_volume_are_named_and_break_no_rule() {
     assert!(page(&here).contains("Two hosts wrote to") && !page(&here).contains("No split brain"));
     assert_eq!(json(&here.join("results.json"))["harm"][0]["runs_with_shared_writers"], 2);
     check(&leaselab_in(&here, "what-if it.toml --set io_timeout=20 --seeds 2"), 0, &["two hosts write to one volume"]);
-    check(&leaselab_in(&here, "gate it.toml --quick"), 0, &["Two hosts wrote to a shared volume", "vm_disk = true"]);
+    check(
+        &leaselab_in(&here, "gate it.toml --quick FEW"),
+        0,
+        &["Two hosts wrote to a shared volume", "vm_disk = true"],
+    );
 }
 
 #[test]

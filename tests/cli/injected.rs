@@ -13,7 +13,9 @@ fn desk(name: &str) -> PathBuf {
 #[test]
 fn a_fault_without_effect_gets_its_reason_and_set_mends_that() {
     let folder = desk("torn-512");
-    for (command, status) in [("simulate my.toml --profile hardened --seeds 4", 3), ("gate my.toml --quick", 1)] {
+    for (command, status) in
+        [("simulate my.toml --profile hardened --seeds 4", 3), ("gate my.toml --quick --seeds 6", 1)]
+    {
         assert_has(&run(&folder, command, status), &["Faults that took effect", "Set sector = 4096"]);
     }
     let text =
@@ -76,7 +78,7 @@ fn harm_is_traced_to_its_own_host_and_time() {
     let text = run(&desk("reinstalled-host"), "simulate my.toml --seed 11", 1);
     assert_has(&text, &["Why it happened. The mount", "Give all hosts `io_timeout = 19`"]);
     assert_has(
-        &run(&desk("crashes"), "gate my.toml --quick", 1),
+        &run(&desk("crashes"), "gate my.toml --quick --seeds 16..20", 1),
         &["no live host has owned it", "known flaw", "No lease had a second owner"],
     );
 }

@@ -1,10 +1,10 @@
 //! `shrink`, `confirm` and `status` stay with the run that the user has.
 
 use crate::support::{
-    folder, is_deep, json, leaselab_in, printed, read, root, sanlock_is_installed, stdout, unwrapped,
+    folder, is_deep, is_wide, json, leaselab_in, printed, read, root, sanlock_is_installed, stdout, unwrapped,
 };
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 
 fn run(folder: &Path, arguments: &str, status: i32) -> String {
     let output = leaselab_in(folder, arguments);
@@ -13,13 +13,25 @@ fn run(folder: &Path, arguments: &str, status: i32) -> String {
 }
 
 /// A folder with `long.trace` and `short.trace` of a split brain that needs a lost link and a killed daemon.
-static TWO_CAUSES: LazyLock<PathBuf> = LazyLock::new(|| {
+fn two_causes() -> &'static Path {
+    static SHARED: OnceLock<PathBuf> = OnceLock::new();
+    let is_wide = is_wide();
+    SHARED.get_or_init(|| record_two_causes(is_wide))
+}
+
+fn record_two_causes(is_wide: bool) -> PathBuf {
     let folder = folder("two-causes");
     std::fs::copy(root().join("tests/data/new-user/ovirt-oom.toml"), folder.join("oom.toml")).expect("it is copied");
-    run(&folder, "simulate oom.toml --seed 0 --trace long.trace", 1);
-    run(&folder, "shrink long.trace -o short.trace -j 1", 0);
+    run(&folder, "simulate oom.toml --seed 0 --trace long.trace -q", 1);
+    if is_wide {
+        run(&folder, "shrink long.trace -o short.trace -j 1", 0);
+    } else {
+        let long = scenarios::Trace::parse("long.trace", &read(&folder.join("long.trace"))).unwrap();
+        let short = scenarios::shrink_within(&long, 400_000, &mut || true).unwrap().trace;
+        std::fs::write(folder.join("short.trace"), short.to_string()).unwrap();
+    }
     folder
-});
+}
 
 fn second_of(trace: &str, action: &str) -> f64 {
     let time = trace.lines().find_map(|line| line.strip_suffix(action)?.trim().parse().ok());
@@ -28,7 +40,7 @@ fn second_of(trace: &str, action: &str) -> f64 {
 
 #[test]
 fn a_shrunk_split_brain_keeps_the_reason_and_the_time_of_the_manager() {
-    let folder = &*TWO_CAUSES;
+    let folder = two_causes();
     let [long, short] = ["long.trace", "short.trace"].map(|name| read(&folder.join(name)));
     assert!(short.len() * 3 < long.len() * 2, "{} of {} bytes", short.len(), long.len());
     assert!(second_of(&short, "kvm1.0 run-cpus") <= second_of(&short, "kvm1 manager unreachable"));
@@ -40,7 +52,7 @@ fn a_shrunk_split_brain_keeps_the_reason_and_the_time_of_the_manager() {
 
 #[test]
 fn status_answers_at_each_moment_of_an_answer() {
-    let folder = &*TWO_CAUSES;
+    let folder = two_causes();
     for trace in ["long.trace", "short.trace"] {
         let answer = run(folder, &format!("replay {trace}"), 0);
         let words = answer.split([' ', ',', '.']);
@@ -62,7 +74,7 @@ fn confirm_runs_a_shrunk_trace_itself_or_says_that_it_could_not() {
         return;
     }
     let folder = folder("causes-confirm");
-    std::fs::copy(TWO_CAUSES.join("short.trace"), folder.join("short.trace")).expect("it is copied");
+    std::fs::copy(two_causes().join("short.trace"), folder.join("short.trace")).expect("it is copied");
     if is_deep() {
         run(&folder, "simulate mixed-io-timeouts --profile sanlock_3_8_5 --trace mixed.trace", 0);
         run(&folder, "shrink mixed.trace", 0);

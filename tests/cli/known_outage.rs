@@ -99,8 +99,8 @@ fn four_printed_commands_lead_to_a_red_and_a_green_gate() {
         let gates = next(&write);
         // `check_advice` runs the scenarios of both kinds with both settings, too.
         if is_deep() || option.is_empty() {
-            run(&folder, &format!("{} --quick --fail-fast", gates[0]), 1);
-            run(&folder, &format!("{} --quick", gates[1]), 0);
+            run(&folder, &format!("{} --quick FEW --fail-fast", gates[0]), 1);
+            run(&folder, &format!("{} --quick FEW", gates[1]), 0);
         }
         // People edit the scenario, so it is not replaced.
         run(&folder, &write, 2);

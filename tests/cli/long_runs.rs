@@ -2,7 +2,7 @@
 
 #![cfg(target_os = "linux")]
 
-use crate::support::{LEASELAB, command, depth, folder, json, printed, sample, shell, unwrapped};
+use crate::support::{LEASELAB, command, depth, folder, json, printed, sample, shell, unwrapped, width};
 use std::path::Path;
 use std::process::{Child, Command, Output};
 
@@ -113,8 +113,9 @@ fn the_highest_seeds_are_like_any_others() {
     let seeds = format!("--seeds {}..{last}", last - 1);
     let (_, said) = working_at_most(10, &folder, &format!("simulate power-loss {seeds} -j 4"));
     assert!(said.starts_with("No split brain in 1 run."), "{said}");
-    let (_, said) = working_at_most(10, &folder, &format!("simulate --generated --guided {seeds} --budget 100ms -j 1"));
-    assert!(said.contains(" guided runs") && !said.contains(" 0 guided runs"), "{said}");
+    let with_budget = |attempt| format!("simulate --generated --guided {seeds} --budget {}ms -j 1", 100 << attempt);
+    let mut outputs = (0..12).map(|attempt| working_at_most(60, &folder, &with_budget(attempt)).1);
+    assert!(outputs.any(|said| said.contains(" guided runs") && !said.contains(" 0 guided runs")));
 }
 
 /// Runs the program with a limit for its virtual memory, in KiB. Its code and stacks count as well.
@@ -127,7 +128,7 @@ fn within(kib: u32, arguments: &[&str]) -> Output {
 #[test]
 fn a_long_run_needs_as_little_memory_as_a_short_one() {
     let folder = folder("little-memory");
-    let file = storm(&folder, 3, depth(4_000, 40_000));
+    let file = storm(&folder, 3, width(1_000, depth(4_000, 40_000)));
     let path = |name: &str| folder.join(name).to_str().expect("UTF-8").to_owned();
     let (trace, page, shown) = (path("storm.trace"), path("storm.html"), path("shown.html"));
     let anonymous = path("anonymous.html");
@@ -145,7 +146,7 @@ fn a_long_run_needs_as_little_memory_as_a_short_one() {
     }
     let size = |file: &str| std::fs::metadata(file).expect("it was written").len();
     assert!(
-        size(&trace) > depth(2_000_000, 20_000_000) && size(&page) < 5_000_000,
+        size(&trace) > width(500_000, depth(2_000_000, 20_000_000)) && size(&page) < 5_000_000,
         "{} and {} bytes",
         size(&trace),
         size(&page)

@@ -1,13 +1,13 @@
 //! What leaselab tells of a run with shared LVM: its account, its page and its trace.
 
-use crate::support::{folder, leaselab, leaselab_in, read, sample, stdout, unwrapped};
+use crate::support::{folder, leaselab, leaselab_in, read, sample, stdout, unwrapped, width};
 use model::Action;
 use model::history::Property;
 use model::lvm::LvmStep;
 use page::remedies::Remedies;
 use page::{Explorer, Recording, RunPage};
 use reports::account::{Account, advice};
-use scenarios::{Case, Claim, Line, ProfileName, Renamed, Run, Scenario, Trace, catalogue, record, replay_run, shrink};
+use scenarios::{Case, Claim, Line, ProfileName, Renamed, Run, Scenario, Trace, catalogue, record, replay_run};
 
 /// Words of the other users of sanlock, in lower case.
 const FOREIGN: [&str; 8] = ["ovirt", "vdsm", "libvirt", "vm", "vms", "manager", "managers", "machine"];
@@ -30,7 +30,7 @@ fn told(run: &Trace) -> String {
 fn each_page_names_group_volume_and_host_and_no_other_user_of_sanlock() {
     let stories = catalogue().into_iter().filter(|scenario| scenario.name.starts_with("lvm-")).collect::<Vec<_>>();
     assert!(stories.len() >= 8);
-    for scenario in sample(&stories, 10) {
+    for scenario in sample(&stories, width(25, 10)) {
         let run = run_of(scenario);
         let account = Account::of_run(&run, &|| true).expect("it has its lines");
         let recordings = &[Recording::of(&run, &run.case()).expect("it has its lines")];
@@ -110,7 +110,8 @@ fn shrinking_keeps_commands_whole_and_the_cause_true() {
         [run]\nduration = \"60s\"\nheal = false\n[expect]\nbeyond = true\n";
     let scenario = Scenario::parse("handover", "handover.toml", text).expect("it is valid");
     let run = run_of(&scenario);
-    let small = shrink(&run, &mut || true).expect("it has a violation").trace;
+    let small =
+        scenarios::shrink_within(&run, width(600_000, u64::MAX), &mut || true).expect("it has a violation").trace;
     assert!(3 * small.actions < 2 * run.actions, "{} of {}", small.actions, run.actions);
     assert!(told(&small).contains("--drop vg0 gave up the locks of host B"), "{}", told(&small));
     let is_close =

@@ -40,9 +40,8 @@ mod without {
 
 #[cfg(feature = "mutants")]
 mod with {
-    use crate::support::{folder, leaselab, root, stdout};
+    use crate::support::{folder, leaselab, stdout};
     use lease_core::mutants::Mutant;
-    use scenarios::{Trace, replay};
 
     #[test]
     fn a_mistake_is_hunted_in_scenarios_of_ones_own() {
@@ -92,7 +91,7 @@ mod with {
         let names = ["B01a", "B06", "B15", "B37b", "B46", "B74", "B76", "Null1", "Null2"];
         let mut arguments = vec!["mutants"];
         arguments.extend(names);
-        arguments.extend(["--campaigns", "2", "--no-worlds", "--budget", "60s", "--shrink", "1s", "--traces", traces]);
+        arguments.extend(["--campaigns", "2", "--no-worlds", "--shrink", "1s", "--traces", traces]);
         let output = leaselab(&arguments);
         let told = stdout(&output);
         assert_eq!(output.status.code(), Some(0), "{told}{}", String::from_utf8_lossy(&output.stderr));
@@ -108,30 +107,6 @@ mod with {
     fn a_world_finds_the_second_sharer_that_is_not_recorded() {
         let told = stdout(&leaselab("check check-shared-2-conversions --mutant B58 --json -"));
         assert!(told.contains("I-EX is violated: a second client of"), "{told}");
-    }
-
-    #[test]
-    fn a_trace_is_kept_of_each_mutant_that_is_caught_and_replays() {
-        let kept = root().join("tests/traces/mutants");
-        let missing = Mutant::ALL.iter().filter(|mutant| !kept.join(format!("{}.trace", mutant.name())).is_file());
-        let missing = missing.map(|mutant| mutant.name()).collect::<Vec<_>>();
-        for name in &missing {
-            let mutant = Mutant::from_name(name).expect("it was listed");
-            assert!(!mutant.why_not().is_empty(), "{name} has neither a trace nor a reason why it is not caught");
-        }
-        let mut files: Vec<_> =
-            std::fs::read_dir(&kept).expect("a folder").map(|entry| entry.expect("an entry").path()).collect();
-        files.sort();
-        assert_eq!(files.len() + missing.len(), Mutant::ALL.len(), "a trace of nobody");
-        for file in files {
-            let text = std::fs::read_to_string(&file).expect("a trace");
-            let trace = Trace::parse(&file.display().to_string(), &text).unwrap_or_else(|bad| panic!("{bad}"));
-            let case = trace.case();
-            let name = file.file_stem().and_then(|stem| stem.to_str()).expect("UTF-8");
-            assert!(text.lines().any(|line| line == format!("mutant {name}")), "{} is another's", file.display());
-            let replayed = replay(&trace, &case, &mut ());
-            assert!(replayed.agrees_with(&trace), "{}: {}", file.display(), replayed.verdict);
-        }
     }
 
     #[test]

@@ -2,7 +2,7 @@
 //! suggested commands tell of the same run, and that run is the worst one.
 
 use crate::support::{
-    LEASELAB, depth, folder, is_deep, json, leaselab_in, output, printed, read, sample, stdout, unwrapped,
+    LEASELAB, depth, folder, is_deep, json, leaselab_in, output, printed, read, sample, stdout, unwrapped, width,
 };
 use scenarios::{Claim, RandomStream, Trace};
 use std::path::Path;
@@ -116,7 +116,7 @@ pub(crate) fn shell(folder: &Path, line: &str) -> std::process::Output {
 #[test]
 fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
     let (mut with_violation, mut without, mut suggestions) = (0, 0, 0);
-    for index in 0..4 {
+    for index in (0..4).step_by(width(3, 1)) {
         let folder = folder(&format!("one-answer-{index}"));
         let scenario = generated(index);
         let mut tried = std::collections::BTreeSet::new();
@@ -192,7 +192,7 @@ fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
             }
         }
     }
-    let least = depth(5, 30);
+    let least = width(2, depth(5, 30));
     assert!(
         with_violation >= least && without >= least && suggestions >= least,
         "{with_violation} {without} {suggestions}"
@@ -203,12 +203,12 @@ fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
 fn a_lesser_violation_does_not_hide_the_split_brain() {
     let folder = folder("worse");
     write(&folder, "mine.toml", MIXED);
-    let simulated = leaselab_in(&folder, "simulate mine.toml --seeds 0..20 --json mine.json");
+    let simulated = leaselab_in(&folder, "simulate mine.toml --seeds 0..11 --json mine.json -q");
     assert!(stdout(&simulated).starts_with("Two hosts owned the same lease"), "{}", printed(&simulated));
     let found = &json(&folder.join("mine.json"))["in_production"][0];
     assert_eq!([&found["violations"][0]["property"], &found["property"]], ["I-STATUS", "I-EX"]);
 
-    for gate in sample(["gate --quick mine.toml --report pages", "gate mine.toml --report pages"], 2) {
+    for gate in sample(["gate --quick mine.toml --seeds 11 --report pages", "gate mine.toml --report pages"], 2) {
         let red = leaselab_in(&folder, gate);
         assert_eq!(red.status.code(), Some(1));
         assert!(stdout(&red).contains(" s: Two hosts owned the same lease"), "{}", printed(&red));
@@ -218,7 +218,7 @@ fn a_lesser_violation_does_not_hide_the_split_brain() {
     // Nor does one that the file expects, as a copy from the catalogue may.
     let seed = &found["violations"][0]["seed"];
     write(&folder, "known.toml", &format!("{MIXED}[expect]\nsanlock_3_8_5 = {{ I-STATUS = {seed} }}\n"));
-    let known = leaselab_in(&folder, "simulate known.toml --profile sanlock_3_8_5");
+    let known = leaselab_in(&folder, "simulate known.toml --profile sanlock_3_8_5 -q");
     assert!(stdout(&known).starts_with("Two hosts owned the same lease"), "{}", printed(&known));
 }
 
@@ -234,7 +234,7 @@ fn exit_status_and_results_follow_the_engine_that_the_file_names() {
         assert_eq!(run.status.code(), Some(status), "{}", printed(&run));
         assert_eq!(json(&folder.join("mine.json"))["results"][0]["profile"], profile);
     }
-    assert_eq!(leaselab_in(&folder, "gate --quick mine.toml").status.code(), Some(0));
+    assert_eq!(leaselab_in(&folder, "gate --quick FEW mine.toml").status.code(), Some(0));
     assert_eq!(leaselab_in(&folder, "simulate mine.toml --profile sanlock_3_8_5").status.code(), Some(1));
 
     let catalogue = stdout(&leaselab_in(&folder, "simulate daemon-crash --seeds 0..6"));

@@ -1,7 +1,7 @@
 //! A violation is the same in each form that leaselab gives it, whichever check has found it.
 
 use crate::pages;
-use crate::support::{assert_misuse, folder, json, leaselab_in, printed, read, run, stdout, unwrapped};
+use crate::support::{assert_misuse, folder, is_wide, json, leaselab_in, printed, read, run, stdout, unwrapped};
 use model::history::{Property, Symptom};
 use std::path::Path;
 
@@ -141,8 +141,11 @@ fn a_trace_that_cannot_be_judged_never_holds() {
     for options in ["", "--strict"] {
         assert!(run(&folder, &format!("replay {trace} {options}"), 3).starts_with("Not decided: "));
     }
-    let test = leaselab_in(&folder, &format!("replay {trace} --expect holds"));
-    assert!(matches!(test.status.code(), Some(1 | 3)), "{}", printed(&test));
+    // This makes a guided search.
+    if is_wide() {
+        let test = leaselab_in(&folder, &format!("replay {trace} --expect holds"));
+        assert!(matches!(test.status.code(), Some(1 | 3)), "{}", printed(&test));
+    }
     assert_misuse(&leaselab_in(&folder, &format!("shrink {trace} -o small.trace")), &["can be judged"]);
     run(&folder, &format!("report {trace} -o run.html"), 0);
     let html = read(&folder.join("run.html"));
@@ -178,6 +181,9 @@ fn the_checker_does_not_fail_after_two_owners() {
 
 #[test]
 fn a_guided_find_in_a_generated_scenario_shrinks_to_a_file() {
+    if !is_wide() {
+        return;
+    }
     let folder = folder("one-verdict-guided");
     let line =
         "simulate --generated --guided --without own_vote --seeds 4 -j 1 --keep-scenario small.toml --json run.json";

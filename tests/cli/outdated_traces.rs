@@ -1,6 +1,6 @@
 //! A kept trace stays red while its bug exists, although its steps no longer fit the engine.
 
-use crate::support::{folder, read, run};
+use crate::support::{assert_has, folder, read, run, width};
 use std::path::{Path, PathBuf};
 
 const SCENARIO: &str = "behaviours.without = ['rejoin']\nrun = { profile = 'hardened', duration = '300s', heal = false }\n\
@@ -41,25 +41,60 @@ fn a_further_read_keeps_the_old_path() {
     assert!(gate(&folder, &(lines.join("\n") + "\n"), 1).contains("requests and faults were repeated"));
 }
 
+/// A reworded message must not matter, and neither must a note that the user has added.
+fn reworded(trace: &str) -> String {
+    let (steps, _) = trace.rsplit_once("  # violated").unwrap();
+    format!("{steps}  # violated I-MX: something quite different went wrong here\n  # see the ticket\nend\n")
+}
+
+fn with_symptom(trace: &str, line: &str) -> String {
+    trace.split_inclusive('\n').map(|old| if old.starts_with("symptom ") { line } else { old }).collect()
+}
+
 #[test]
 fn its_scenario_or_its_world_is_searched_again() {
-    for (command, file, flaw) in [("simulate", SCENARIO, "'rejoin'"), ("check", WORLD, "\"own_vote\"")] {
+    for (command, file) in [("simulate", SCENARIO), ("check", WORLD)] {
         let (folder, trace) = recorded(command, file, command);
-        let trace = spoilt(&trace);
+        let trace = reworded(&spoilt(&trace));
         assert!(gate(&folder, &trace, 1).contains("A search in its"));
-        gate(&folder, &trace.replace("\nend\n", "\n  # see the ticket\nend\n"), 1);
         run(&folder, "replay kept.trace --expect holds", 1);
-        assert!(!gate(&folder, &trace.replace(flaw, ""), 0).contains("another failure"));
-        let (steps, _) = trace.rsplit_once("  # violated").unwrap();
-        let other_symptom = format!("{steps}  # violated I-MX: something quite different went wrong here\nend\n");
-        assert!(gate(&folder, &other_symptom, 0).contains("found another failure"));
+        assert_has(&gate(&folder, &with_symptom(&trace, ""), 1), &["names no symptom"]);
     }
 }
 
 #[test]
-fn two_owners_on_one_host_are_another_symptom_than_on_two() {
-    let (folder, trace) = recorded("symptom", SCENARIO, "simulate");
-    let (steps, sentence) = trace.rsplit_once("  # violated").unwrap();
-    let on_one_host = sentence.replace(" B ", " A ").replace(" C ", " A ");
-    assert!(gate(&folder, &spoilt(&format!("{steps}  # violated{on_one_host}")), 0).contains("found another failure"));
+fn it_passes_after_the_fix_or_with_another_symptom() {
+    let cases = [
+        ("check", WORLD, "\"own_vote\"", "WrongBallotNumber"),
+        ("simulate", SCENARIO, "'rejoin'", "TwoOwnersOnOneHost"),
+    ];
+    for (command, file, flaw, other) in cases.into_iter().take(width(1, 2)) {
+        let (folder, trace) = recorded(&format!("passes-{command}"), file, command);
+        let trace = spoilt(&trace);
+        assert!(!gate(&folder, &trace.replace(flaw, ""), 0).contains("another failure"));
+        assert_has(&gate(&folder, &with_symptom(&trace, &format!("symptom {other}\n")), 0), &["found another failure"]);
+    }
+}
+
+#[test]
+fn a_plain_replay_falls_back_to_the_search_unless_actions_were_edited() {
+    let (folder, trace) = recorded("replay", SCENARIO, "simulate");
+    let replay = |trace: &str, options: &str, status| {
+        std::fs::write(folder.join("kept.trace"), trace).unwrap();
+        run(&folder, &format!("replay kept.trace {options}"), status)
+    };
+    assert!(trace.contains("\nsymptom TwoOwnersOnTwoHosts\n"));
+    let older = with_symptom(&trace, "");
+    replay(&older, "--strict", 0);
+    replay(&with_symptom(&trace, "symptom Unheard\n"), "", 2);
+    for trace in [trace, older] {
+        // With another digest, this is the trace of an engine that numbers its I/Os otherwise.
+        let edited = trace.replace(" d0 io 0 ", " d0 io 90 ");
+        let digest = trace.lines().find(|line| line.starts_with("digest ")).unwrap();
+        assert_has(&replay(&edited.replace(digest, "digest 0000000000000001"), "", 0), &["no longer fit the engine"]);
+        replay(&edited, "", 1);
+        replay(&spoilt(&trace), "", 1);
+    }
+    run(&folder, "report kept.trace -o page.html", 0);
+    assert_has(&read(&folder.join("page.html")), &["<h1>Not decided", "no longer fit the engine"]);
 }

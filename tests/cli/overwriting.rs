@@ -1,7 +1,7 @@
 //! Tests that no command destroys a lease in use or a file of another kind, unless the user insists.
 
 use crate::one_answer::{CALM, CRASH};
-use crate::support::{assert_misuse, folder, leaselab_in, printed, root, sample, shell};
+use crate::support::{assert_misuse, folder, is_wide, leaselab_in, printed, root, sample, shell};
 use lease_core::format::{HostBlock, Leader};
 use lease_core::numbers::{Generation, HostId, Stamp};
 use std::io::Read as _;
@@ -53,7 +53,7 @@ fn owned_by(id: u64) -> impl FnOnce(&mut Leader) {
 #[test]
 fn host_ids_in_use_are_not_formatted() {
     let folder = folder("overwriting-host-ids");
-    succeeds(&folder, "simulate power-loss --seed 0 --keep-image held.img");
+    succeeds(&folder, "simulate power-loss --profile sanlock_3_8_5 --seed 1 --keep-image held.img");
     for line in [
         "image make held.img -s LS:0:0 -r LS:R1:1M",
         "image index format held.img -x LS:0",
@@ -146,9 +146,9 @@ const OUTPUTS: [&str; 12] = [
     "simulate calm.toml --seed 0 --report",
     "simulate calm.toml --seed 0 --json",
     "simulate calm.toml --seed 0 --junit",
-    "simulate power-loss --seed 0 --keep-image",
+    "simulate power-loss --profile sanlock_3_8_5 --seed 1 --keep-image",
     "simulate crash.toml --profile sanlock_3_8_5 --seeds 1 --root-causes -o",
-    "simulate --generated --profile sanlock_3_8_5 --seed 3 --keep-scenario",
+    "simulate --generated --profile sanlock_3_8_5 --seed 3 -q --keep-scenario",
     "gate world-leases.toml --quick --report",
     "report shrunk.trace -o page.html --perfetto",
     "tune --outages 12 --length 8s --csv",
@@ -171,7 +171,8 @@ fn an_output_replaces_only_an_earlier_one_of_its_kind() {
         (bytes(&folder, "world-leases.toml"), "the text"),
         (bytes(&folder, "leases.img"), "a disk image with leases"),
     ];
-    for call in OUTPUTS {
+    let is_costly = |call: &str| call.contains("--root-causes") || call.contains("--keep-scenario");
+    for call in OUTPUTS.into_iter().filter(|call| !is_costly(call) || is_wide()) {
         let line = format!("{call} out.file");
         for (content, found) in &others {
             write(&folder, "out.file", content);
@@ -181,17 +182,17 @@ fn an_output_replaces_only_an_earlier_one_of_its_kind() {
         assert!(forced != Some(2) && bytes(&folder, "out.file") != others[4].0, "{line}");
         assert_eq!(leaselab_in(&folder, &line).status.code(), forced, "{line} must replace its own output");
     }
-    is_refused(&folder, "simulate power-loss --seed 0 --json out.file", "out.file", "a trace");
+    is_refused(&folder, "simulate power-loss --profile sanlock_3_8_5 --seed 1 --json out.file", "out.file", "a trace");
 
     // `mktemp` leaves an empty file, and git may change the ends of lines.
     let trace = String::from_utf8(bytes(&folder, "shrunk.trace")).expect("it is text");
     for earlier in [String::new(), format!("\u{feff}{}", trace.replace('\n', "\r\n"))] {
         write(&folder, "out.file", earlier);
-        succeeds(&folder, "simulate power-loss --seed 0 --trace out.file");
+        succeeds(&folder, "simulate power-loss --profile sanlock_3_8_5 --seed 1 --trace out.file");
     }
     for earlier in ["parts/part1.json", "estimates/estimate.json"] {
         write(&folder, "out.file", bytes(&stored, earlier));
-        succeeds(&folder, "simulate power-loss --seed 0 --json out.file");
+        succeeds(&folder, "simulate power-loss --profile sanlock_3_8_5 --seed 1 --json out.file");
     }
 }
 
@@ -214,7 +215,7 @@ fn an_image_replaces_that_of_a_simulated_run_but_not_that_of_real_hosts() {
         earlier.clear();
         flate2::read::GzDecoder::new(&packed[..]).read_to_end(&mut earlier).expect("it is packed");
         write(&folder, "a.img", &earlier);
-        succeeds(&folder, "simulate power-loss --seed 0 --keep-image a.img");
+        succeeds(&folder, "simulate power-loss --profile sanlock_3_8_5 --seed 1 --keep-image a.img");
     }
     for _ in 0..2 {
         // One seed lacks a fault of this scenario, so the exit status is 3.
@@ -226,7 +227,7 @@ fn an_image_replaces_that_of_a_simulated_run_but_not_that_of_real_hosts() {
             record.resource_name = lease_core::format::Name::from_text(name).expect("it is short");
         });
         let found = format!("lockspace LS, in which host id 1 belongs to {name}");
-        is_refused(&folder, "simulate power-loss --seed 0 --keep-image a.img", "a.img", &found);
+        is_refused(&folder, "simulate power-loss --profile sanlock_3_8_5 --seed 1 --keep-image a.img", "a.img", &found);
     }
 }
 
@@ -236,8 +237,8 @@ fn two_outputs_with_one_name_are_refused() {
     std::os::unix::fs::symlink(".", folder.join("here")).expect("it can be linked");
     for line in [
         "simulate power-loss --seeds 3 --json out.x --junit out.x",
-        "simulate power-loss --seed 0 --json out.x --trace ./out.x --force",
-        "simulate power-loss --seed 0 --keep-image here/out.x --report out.x",
+        "simulate power-loss --profile sanlock_3_8_5 --seed 1 --json out.x --trace ./out.x --force",
+        "simulate power-loss --profile sanlock_3_8_5 --seed 1 --keep-image here/out.x --report out.x",
         "tune --outages 12 --length 8s --csv out.x --json out.x",
     ] {
         assert_misuse(&leaselab_in(&folder, line), &["out.x", "expected one output with this name, found two"]);
@@ -249,7 +250,7 @@ fn two_outputs_with_one_name_are_refused() {
 #[test]
 fn a_limit_of_the_file_size_leaves_the_old_file_and_no_other() {
     let folder = folder("overwriting-size");
-    succeeds(&folder, "simulate power-loss --seed 0 --json r.json");
+    succeeds(&folder, "simulate power-loss --profile sanlock_3_8_5 --seed 1 --json r.json");
     let before = bytes(&folder, "r.json");
     for words in ["simulate lvm-reset-of-the-services --seed 0 --json r.json", "image make new.img -s LS:0:0"] {
         let run = shell(&folder, &format!("ulimit -f 2; leaselab {words}"));
@@ -263,7 +264,7 @@ fn a_limit_of_the_file_size_leaves_the_old_file_and_no_other() {
 #[test]
 fn an_image_does_not_replace_other_data_behind_leases() {
     let folder = folder("overwriting-mixed-images");
-    let keep = "simulate power-loss --seed 0 --keep-image j.img";
+    let keep = "simulate power-loss --profile sanlock_3_8_5 --seed 1 --keep-image j.img";
     succeeds(&folder, "image make j.img -s ls:0:0");
     // The second round appends to the image of a run.
     for _ in 0..2 {

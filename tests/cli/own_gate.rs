@@ -27,10 +27,10 @@ fn desk(name: &str) -> PathBuf {
 #[test]
 fn the_self_test_is_one_line_and_no_verdict() {
     let folder = desk("own-gate-self-test");
-    let text = run(&folder, "gate calm.toml --quick --report pages --junit gate.xml --json gate.json", 0);
+    let text = run(&folder, "gate calm.toml --quick --seeds 6 --report pages --junit gate.xml --json gate.json", 0);
     assert!(text.contains("the verdict is as expected") && !text.contains("conversation"), "{text}");
     assert!(text.contains("The test has passed") && !text.contains("Self-test"), "{text}");
-    assert_eq!(run(&folder, "gate calm.toml --quick --verbose", 0).matches("Self-test passed").count(), 1);
+    assert_eq!(run(&folder, "gate calm.toml --quick --seeds 6 --verbose", 0).matches("Self-test passed").count(), 1);
     let (page, junit) = (read(&folder.join("pages/index.html")), read(&folder.join("gate.xml")));
     assert!(page.contains("Self-test passed") && !page.contains("canary") && !page.contains(">hardened</t"));
     assert_eq!(junit.matches("<testcase").count(), 1, "{junit}");
@@ -46,18 +46,19 @@ fn a_trace_makes_the_gate_red_while_its_violation_happens() {
     std::fs::create_dir(folder.join("traces")).unwrap();
     assert_misuse(&leaselab_in(&folder, "gate traces"), &["traces", "found none"]);
     run(&folder, "simulate crash.toml --seed 0 --trace traces/open.trace", 1);
-    let red = run(&folder, "gate calm.toml traces --quick", 1);
+    let red = run(&folder, "gate calm.toml traces --quick --seeds 6", 1);
     assert!(red.contains("What to do. The recorded run still fails"), "{red}");
     assert!(red.contains("1 of 2 verdicts") && red.contains("replay traces/open.trace --expect holds"), "{red}");
 
-    // With the name of the hardened engine, the trace is that of a fixed bug.
-    let fixed = read(&folder.join("traces/open.trace")).replace("\nprofile sanlock_3_8_5", "\nprofile hardened");
+    // A run of the hardened engine that states the violation is the trace of a fixed bug.
+    let fixed = stdout(&leaselab_in(&folder, "simulate crash.toml --profile hardened --seed 0 --trace -"));
+    let fixed = fixed.replace("\nverdict holds", "\nverdict violated I-EX");
     std::fs::write(folder.join("fixed"), fixed).unwrap();
     assert!(run(&folder, "gate fixed --report pages", 0).contains("1 recorded run passed"));
     assert!(read(&folder.join("pages/index.html")).contains("The rule I-EX was not broken"));
 
     std::fs::write(folder.join("traces/calm.toml"), CALM).unwrap();
-    assert!(run(&folder, "gate traces --quick", 0).contains("only with --add-traces traces"));
+    assert!(run(&folder, "gate traces --quick --seeds 6", 0).contains("only with --add-traces traces"));
     std::fs::write(folder.join("cut.trace"), "leaselab trace 1\n").unwrap();
     assert_misuse(&leaselab_in(&folder, "gate calm.toml cut.trace"), &["cut.trace"]);
 }
@@ -65,7 +66,9 @@ fn a_trace_makes_the_gate_red_while_its_violation_happens() {
 #[test]
 fn a_failure_in_junit_has_the_steps_and_a_command_that_repeats_it() {
     let folder = desk("own-gate-junit");
-    for words in ["gate crash.toml --quick", "simulate crash.toml", "check check-ballots-2 --without own_vote"] {
+    for words in
+        ["gate crash.toml --quick --seeds 6", "simulate crash.toml", "check check-ballots-2 --without own_vote"]
+    {
         run(&folder, &format!("{words} --junit out.xml"), 1);
         let junit = read(&folder.join("out.xml")).replace("&#10;", "\n");
         assert!(junit.contains("1. ") && !junit.contains("Clopper"), "{junit}");
@@ -98,7 +101,7 @@ fn the_gate_names_the_harm_that_no_file_forbids() {
     for (words, status) in
         [("outage.toml --report pages", 0), ("outage.toml crash.toml", 1), ("vm-storage-loss --set io_timeout=10", 0)]
     {
-        let text = run(&folder, &format!("gate --quick {words}"), status);
+        let text = run(&folder, &format!("gate --quick --seeds 6 {words}"), status);
         assert!(text.contains("sanlock killed "), "{text}");
     }
     assert!(read(&folder.join("pages/index.html")).contains("sanlock killed "));

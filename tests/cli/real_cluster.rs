@@ -2,7 +2,8 @@
 //! emulated hosts in `real/cluster/records`. Only the ignored tests start guests.
 
 use crate::support::{
-    LEASELAB, assert_misuse, command, folder, is_deep, json, leaselab, leaselab_in, printed, read, root, stdout,
+    LEASELAB, assert_misuse, command, folder, is_deep, is_wide, json, leaselab, leaselab_in, printed, read, root,
+    stdout, width,
 };
 use cluster::{Comparison, Conclusion, ProcedureRun, Record, Suite, Trial};
 use explain::procedures;
@@ -70,7 +71,7 @@ fn the_simulator_agrees_with_each_record() {
         let differences: Vec<_> = rows.iter().filter(|row| !row.agrees).collect();
         (conclusion != Conclusion::Agree).then(|| format!("{file}: {conclusion:?}: {differences:?}"))
     };
-    let failures = scenarios::map_in_parallel(records().into_iter(), 2, &|| true, check);
+    let failures = scenarios::map_in_parallel(records().into_iter().step_by(width(5, 1)), 2, &|| true, check);
     assert_eq!(failures.into_iter().flatten().collect::<Vec<_>>().join("\n"), "");
 }
 
@@ -207,6 +208,9 @@ fn the_share_counts_the_simulated_runs_that_have_all_answers() {
 
 #[test]
 fn in_an_outage_of_100_s_the_defaults_lose_the_leases_and_the_advice_of_tune_keeps_them() {
+    if !is_wide() {
+        return;
+    }
     let here = folder("cluster-advice");
     for storage in ["iscsi", "nfs"] {
         let tune =
@@ -238,7 +242,10 @@ fn the_cluster_accepts_the_files_that_leaselab_writes() {
         ("tune --length 90s --lvm --scenario x.toml", false),
         ("tune --length 90s --scenario x.toml", true),
         ("tune --length 30s --product ovirt-hosted --storage nfs --hosts 3 --scenario x.toml", true),
-    ] {
+    ]
+    .into_iter()
+    .step_by(width(2, 1))
+    {
         assert!(leaselab_in(&here, &format!("{command} --force")).status.success(), "{command}");
         let scenario = Scenario::parse("x", "x.toml", &read(&here.join("x.toml"))).expect("it is a scenario");
         let trial = Trial::new(&scenario, &releases, Some(0)).expect(command);

@@ -1,6 +1,6 @@
 //! Tests that each recipe does the harm that it states, and that its remedy removes that harm.
 
-use crate::support::{depth, folder, is_misuse, leaselab, leaselab_in, read, root, stdout, unwrapped};
+use crate::support::{depth, folder, is_misuse, leaselab, leaselab_in, read, root, stdout, unwrapped, width};
 
 /// Each recipe, with words of the headline as it is, and with its remedy. `None`: it has no remedy.
 pub(crate) const RECIPES: [(&str, &str, Option<&str>); 12] = [
@@ -39,7 +39,7 @@ fn each_recipe_does_its_harm_until_its_remedy_is_applied() {
         assert!(text.lines().all(|line| line.len() <= 80), "{text}");
         check(&text, 1, 1, harm);
         match left {
-            Some(left) => check(&with_remedy(&text), depth(5, 15), 0, left),
+            Some(left) => check(&with_remedy(&text), width(2, depth(5, 15)), 0, left),
             None => assert!(text.contains("# Remedy: None") && with_remedy(&text) == text, "{text}"),
         }
     }

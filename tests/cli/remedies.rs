@@ -1,6 +1,6 @@
 //! Tests that an answer blames only what has acted in its run, and that its remedy does no harm.
 
-use crate::support::{assert_has, folder, read, root, run, unwrapped};
+use crate::support::{assert_has, folder, leaselab_in, printed, read, root, run, unwrapped};
 
 const VM: &str = "resource = [{ name = 'db' }]\nvm = [{ name = 'db', on = 'A', lease = 'db' }]\n\
                   run = { duration = '500s', heal = false }\n";
@@ -66,8 +66,14 @@ fn a_budget_that_ends_with_the_witness_decides_only_for_the_catalogue() {
     let file = outage("cluster.hosts = 30", "do = 'cut', lasts = '100s'") + "\nexpect.sanlock_3_8_5 = { I-UP = 0 }";
     std::fs::write(folder.join("my.toml"), file).unwrap();
     let text = unwrapped(&run(&folder, &format!("simulate my.toml {OLD} --budget 1ms"), 3));
-    assert!(text.contains("the budget was spent on the seeds") && !text.contains("did not show"), "{text}");
-    run(&folder, &format!("simulate write-lands-twice {OLD} --budget 1ms"), 0);
+    // On a very busy computer, the budget even stops a witness.
+    let is_stopped = |text: &str| text.contains(" s of seed ");
+    assert!(
+        (text.contains("the budget was spent on the seeds") || is_stopped(&text)) && !text.contains("did not show"),
+        "{text}"
+    );
+    let output = leaselab_in(&folder, &format!("simulate write-lands-twice {OLD} --budget 1ms"));
+    assert!(output.status.success() || is_stopped(&unwrapped(&printed(&output))), "{}", printed(&output));
 }
 
 #[test]

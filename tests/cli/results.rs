@@ -75,7 +75,8 @@ fn an_interrupted_gate_is_undecided() {
         std::thread::sleep(std::time::Duration::from_millis(50));
     }
     // By then, the self-test has ended, but the search has not.
-    for _ in (0..200).take_while(|_| !has_worked_a_second(gate.id())) {
+    while !has_worked_a_second(gate.id()) {
+        assert!(gate.try_wait().unwrap().is_none(), "the gate has ended by itself");
         std::thread::sleep(std::time::Duration::from_millis(50));
     }
     crate::support::send_signal("-TERM", gate.id());

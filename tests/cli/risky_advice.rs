@@ -5,7 +5,7 @@
 //! All log lines and settings in this file are model-written.
 
 use crate::operators_explain::answer;
-use crate::support::{folder, leaselab_in, printed, read, root, unwrapped};
+use crate::support::{folder, is_wide, leaselab_in, printed, read, root, unwrapped};
 use explain::procedures::{self, Names};
 use explain::table::entries;
 use lease_core::format::{DeltaLease, HostBlock, Leader, Name};
@@ -651,11 +651,15 @@ fn doctor_and_tune_give_risky_advice_only_with_its_evidence() {
     texts.retain(|text| is_risky(text) && !OF_DOCTOR_AND_TUNE.iter().any(|advice| text.contains(advice.words)));
     assert!(texts.is_empty(), "list these: {texts:#?}");
 
-    let mut wrong = Vec::new();
+    let (mut wrong, mut tuned) = (Vec::new(), std::collections::BTreeMap::new());
     for Advice { words, evidence, source, input } in OF_DOCTOR_AND_TUNE {
         for has_evidence in [true, false] {
             let folder = folder("risky-advice");
-            let output = unwrapped(&printed(&leaselab_in(&folder, &input(&folder, has_evidence))));
+            let command = input(&folder, has_evidence);
+            let run = || unwrapped(&printed(&leaselab_in(&folder, &command)));
+            // Many rows share a call of `tune` that reads no file.
+            let is_shared = command.starts_with("tune --length") && folder.read_dir().unwrap().next().is_none();
+            let output = if is_shared { tuned.entry(command.clone()).or_insert_with(run).clone() } else { run() };
             if output.contains(words) != has_evidence {
                 wrong.push(format!("{words:?} needs {evidence} ({source}); it is there: {has_evidence}\n{output}"));
             }
@@ -762,8 +766,10 @@ fn each_command_prints_the_steps_of_the_table() {
         let output = printed(&leaselab_in(&folder, &command.replacen("explain ", "explain -- ", 1)));
         assert!(output.contains(&procedure.instructions(&names).text()), "{command}: {output}");
     }
-    let (tuned, ..) = &*crate::shared_lvm::TUNED;
-    assert!(tuned.contains(&procedures::NEW_TIMEOUT.instructions(&Names::default().timeout(13)).text()), "{tuned}");
+    if is_wide() {
+        let (tuned, ..) = &*crate::shared_lvm::TUNED;
+        assert!(tuned.contains(&procedures::NEW_TIMEOUT.instructions(&Names::default().timeout(13)).text()), "{tuned}");
+    }
     // Advice that is withheld for lack of evidence has no steps either.
     assert!(
         answer("lvmlockd lost access to locks in VG a. again").explanations.iter().all(|it| it.procedures.is_empty())

@@ -74,7 +74,7 @@ fn a_run_goes_past_other_violations_to_the_one_that_is_wanted() {
     assert_eq!(wanted.status.code(), Some(0), "{}", stdout(&wanted));
     assert!(stdout(&wanted).contains("(after I-WD)"), "{}", stdout(&wanted));
     let text = std::fs::read_to_string(&trace).expect("it was written");
-    assert!(text.contains("\nverdict violated I-EX\nwanted I-EX\n"), "{text}");
+    assert!(text.contains("\nverdict violated I-EX\nsymptom TwoOwnersOnTwoHosts\nwanted I-EX\n"), "{text}");
     let strict = leaselab(&["replay", &trace, "--strict"]);
     assert_eq!(strict.status.code(), Some(0), "{}", stdout(&strict));
 }

@@ -73,11 +73,11 @@ fn a_setting_wins_over_the_file_and_keeps_its_demands() {
 fn the_gate_follows_the_settings_and_each_way_to_repeat_a_run_has_them() {
     let folder = folder("settings");
     std::fs::write(folder.join("own.toml"), STRICT).unwrap();
-    let green = leaselab_in(&folder, "gate own.toml --quick --set io_timeout=15 --set no_path_retry=24");
+    let green = leaselab_in(&folder, "gate own.toml --quick FEW --set io_timeout=15 --set no_path_retry=24");
     assert_eq!(green.status.code(), Some(0), "{}", printed(&green));
     assert!(unwrapped(&stdout(&green)).contains("io_timeout=15,no_path_retry=24"));
 
-    let red = stdout(&leaselab_in(&folder, "gate own.toml --quick --set io_timeout=7")).replace("\\\n", "");
+    let red = stdout(&leaselab_in(&folder, "gate own.toml --quick FEW --set io_timeout=7")).replace("\\\n", "");
     let again = red.lines().find_map(|line| line.strip_prefix("Again: ")).expect(&red);
     assert!(again.contains("--set io_timeout=7") && !red.contains("leaselab expect"), "{red}");
     assert_eq!(shell(&folder, &format!("{again} --trace own.trace --report own.html")).status.code(), Some(1));

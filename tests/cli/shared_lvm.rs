@@ -1,7 +1,7 @@
 //! Tests what `scenario new`, `scenario import`, `what-if` and `tune` do for shared LVM. The texts in this file are
 //! model-written, in the forms that lvm2's source prints.
 
-use crate::support::{folder, leaselab_in, printed, read, stdout};
+use crate::support::{folder, is_wide, leaselab_in, printed, read, stdout};
 use scenarios::Scenario;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -181,6 +181,9 @@ pub(crate) static TUNED: LazyLock<(String, Value, String)> = LazyLock::new(|| {
 
 #[test]
 fn tune_compares_the_choices_of_setlockargs() {
+    if !is_wide() {
+        return;
+    }
     let (text, found, _) = &*TUNED;
     // Above the comparison, `--verbose` lists the settings that vdsm documents.
     assert_no_other_product(text.split_once("Shared LVM with").expect("it has the comparison").1);

@@ -18,11 +18,11 @@ fn the_usual_answers_are_short_and_say_why_they_pass() {
         ("simulate vm.toml --seeds 10", 0, 8, forbid),
         ("replay run.trace", 0, 24, "so the exit status is 0"),
         ("replay run.trace --expect holds --profile hardened", 0, 7, "The test passes."),
-        ("shrink run.trace --budget 1s", 0, 30, "--expect holds"),
+        ("shrink run.trace --budget 100ms", 0, 30, "--expect holds"),
         ("check known.toml", 0, 35, expected),
         ("check check-ballots-2", 0, 16, "Not tested."),
-        ("gate vm.toml --quick", 0, 9, forbid),
-        ("gate known.toml --quick", 0, 7, "passes because [expect] lists it"),
+        ("gate vm.toml --quick --seeds 6", 0, 9, forbid),
+        ("gate known.toml --quick --seeds 6", 0, 7, "passes because [expect] lists it"),
         ("gate new.toml --quick", 1, 28, "What to do."),
     ] {
         let text = run(&folder, call, status);

@@ -1,6 +1,6 @@
 //! Tests `leaselab shrink` as a user runs it.
 
-use crate::support::{folder, leaselab, root};
+use crate::support::{folder, leaselab, root, width};
 
 fn kept(name: &str) -> String {
     root().join("tests/traces").join(name).display().to_string()
@@ -11,10 +11,14 @@ fn a_trace_becomes_a_smaller_one_that_replays_strictly() {
     let folder = folder("shrink-smaller");
     let file = folder.join("smaller.trace");
     let name = file.display().to_string();
-    let shrunk = leaselab(&["shrink", &kept("wdmd-stall.trace"), "-o", &name]);
+    let (trace, verdict, harm) = width(
+        ("daemon-crash.trace", "violated I-EX\n", ["Two hosts owned ", " the same lease "]),
+        ("wdmd-stall.trace", "violated I-WD\n", ["Host A used its lease ", " too long.\n"]),
+    );
+    let shrunk = leaselab(&["shrink", &kept(trace), "-o", &name]);
     let told = String::from_utf8(shrunk.stdout).expect("text");
     assert_eq!(shrunk.status.code(), Some(0), "{told}{}", String::from_utf8_lossy(&shrunk.stderr));
-    for part in ["violated I-WD\n", "Host A used its lease ", " too long.\n", "The recorded run was cut from "] {
+    for part in [verdict, harm[0], harm[1], "The recorded run was cut from "] {
         assert!(told.contains(part), "{part}: {told}");
     }
     assert!(told.ends_with(&format!("Again: leaselab replay {name}\n")), "{told}");
@@ -26,7 +30,7 @@ fn a_trace_becomes_a_smaller_one_that_replays_strictly() {
     let replayed = leaselab(&["replay", "--strict", &name]);
     assert_eq!(replayed.status.code(), Some(0), "{}", String::from_utf8_lossy(&replayed.stdout));
     let small = std::fs::read_to_string(&file).expect("it was written");
-    let old = std::fs::read_to_string(kept("wdmd-stall.trace")).expect("it is kept");
+    let old = std::fs::read_to_string(kept(trace)).expect("it is kept");
     assert!(small.starts_with("# ") && small.len() * 2 < old.len(), "{} of {} bytes", small.len(), old.len());
 }
 

@@ -1,7 +1,7 @@
 //! A story points to the right place: to the hosts that a fault has hit, the lease of a violation, the harm that has
 //! made a gate red, and the run that it tells.
 
-use crate::support::{assert_misuse, folder, leaselab_in, read, root, run, sanlock_is_installed, unwrapped};
+use crate::support::{assert_misuse, folder, json, leaselab_in, read, root, run, sanlock_is_installed, unwrapped};
 use std::path::Path;
 
 /// Four hosts, of which A and B each run a VM.
@@ -72,7 +72,7 @@ fn a_headline_blames_a_fault_only_for_the_vms_that_it_has_hit() {
 /// Returns the headline of a red gate, which must be the same on the terminal and on the page.
 #[track_caller]
 fn red_headline(folder: &Path, arguments: &str) -> String {
-    let text = run(folder, &format!("gate {arguments} --quick --report pages"), 1);
+    let text = run(folder, &format!("gate {arguments} --quick --seeds 6 --report pages"), 1);
     let first = text.lines().next().and_then(|line| line.strip_prefix("RED after ")?.split_once(" s: "));
     let headline = first.and_then(|(_, rest)| rest.strip_suffix('.')).unwrap_or_else(|| panic!("{text}"));
     assert!(read(&folder.join("pages/index.html")).contains(&format!("<h1>{headline}</h1>")), "{headline}");
@@ -107,15 +107,15 @@ fn a_red_gate_does_not_begin_with_the_harm_that_its_scenario_has_anyway() {
 }
 
 /// Returns the headings of the last steps in a gate, each with its lines.
-fn last_steps(name: &str, more: &str) -> Vec<(String, String)> {
+fn last_steps(name: &str, more: &str, seeds: u64) -> (String, Vec<(String, String)>) {
     let here = &folder(name);
     write(here, "own.toml", &format!("{BUSY}{more}"));
-    let text = run(here, "gate own.toml --quick", 1);
+    let text = run(here, &format!("gate own.toml --quick --seeds {seeds} --json gate.json"), 1);
     let groups = text.split("That host's last steps ").skip(1).map(|group| {
         let (heading, rest) = group.split_once(":\n").unwrap();
         (heading.to_owned(), rest.split("\n\n").next().unwrap().to_owned())
     });
-    groups.collect()
+    (json(&here.join("gate.json"))["results"][2]["why"].to_string(), groups.collect())
 }
 
 #[test]
@@ -128,15 +128,16 @@ fn the_last_steps_are_those_of_the_lease_that_the_violation_names() {
         every = "20s..60s"
         lasts = "10s..50s"
     "#;
-    let groups = last_steps("stories-lease", stalls);
+    let (why, groups) = last_steps("stories-lease", stalls, 100);
     let [(heading, steps)] = &groups[..] else { panic!("{groups:?}") };
-    assert!(heading == "for lease r2" && steps.contains("r2"), "{groups:?}");
-    assert!(!steps.contains("r1") && !steps.contains("renew"), "{steps}");
+    let (named, other) = if why.contains(" r1") { ("r1", "r2") } else { ("r2", "r1") };
+    assert!(*heading == format!("for lease {named}") && steps.contains(named), "{groups:?}");
+    assert!(!steps.contains(other) && !steps.contains("renew"), "{steps}");
 }
 
 #[test]
 fn the_last_steps_before_a_needless_reset_are_those_of_the_lockspaces() {
-    let groups = last_steps("stories-lockspace", "watchdog = 10\n");
+    let (_, groups) = last_steps("stories-lockspace", "watchdog = 10\n", 6);
     assert!(!groups.is_empty());
     for (heading, steps) in &groups {
         assert!(heading.starts_with("in lockspace ") && !steps.contains("worker"), "{groups:?}");

@@ -3,7 +3,8 @@
 
 use crate::one_answer::write;
 use crate::support::{
-    SANLOCK, depth, folder, json, leaselab, leaselab_in, printed, read, root, sanlock_is_installed, stdout, unwrapped,
+    SANLOCK, depth, folder, is_wide, json, leaselab, leaselab_in, printed, read, root, sanlock_is_installed, stdout,
+    unwrapped, width,
 };
 use model::{Event, Instant, Remark, Sink};
 use proptest::prelude::*;
@@ -48,7 +49,7 @@ fn report(text: &str, sink: &mut dyn Sink) -> RunReport {
 /// Runs the quick gate of `my.toml`, and checks that each form has these words.
 #[track_caller]
 fn each_form_says(folder: &Path, status: i32, words: &str) {
-    let terminal = run(folder, "gate my.toml --quick --json g.json --junit g.xml --report pages", status);
+    let terminal = run(folder, "gate my.toml --quick FEW --json g.json --junit g.xml --report pages", status);
     let files = ["g.json", "g.xml", "pages/index.html"].map(|file| read(&folder.join(file)));
     for text in files.iter().chain([&terminal]) {
         assert!(text.contains(words), "expected {words:?} in {text}");
@@ -109,9 +110,12 @@ fn other_timeouts_move_no_harm_out_of_the_run() {
         ("package-upgrade", "io_timeout=60", "node1 wrote to volume vg0/data after"),
     ] {
         let folder = desk(name, &recipe(name));
-        assert!(run(&folder, &format!("simulate my.toml --seeds 2 --count --set {set}"), 1).contains(harm), "{name}");
+        assert!(
+            run(&folder, &format!("simulate my.toml --seeds 2 --count -q --set {set}"), 1).contains(harm),
+            "{name}"
+        );
         if name == depth("package-upgrade", name) {
-            assert!(run(&folder, &format!("gate my.toml --quick --set {set}"), 1).contains(harm), "{name}");
+            assert!(run(&folder, &format!("gate my.toml --quick --seeds 6 --set {set}"), 1).contains(harm), "{name}");
         }
     }
 }
@@ -193,14 +197,16 @@ fn an_accepted_violation_hides_no_forbidden_harm() {
     let text = sample("accepted-and-forbidden");
     for (name, text) in [("before", text.clone()), ("after", text.replace("at = \"60s\"", "at = \"400s\""))] {
         let folder = desk(name, &text);
-        for words in ["simulate my.toml --seeds 20", "simulate my.toml --seeds 8 --count", "gate my.toml --quick"] {
-            if name == "after" || words == depth("simulate my.toml --seeds 20", words) {
+        for words in ["simulate my.toml --seeds 20", "simulate my.toml --seeds 8 --count", "gate my.toml --quick FEW"] {
+            if name == "after" && (is_wide() || words.starts_with("gate"))
+                || words == depth("simulate my.toml --seeds 20", words)
+            {
                 assert!(run(&folder, words, 1).contains("db was killed"), "{name}: {words}");
             }
         }
     }
     let folder = desk("accepted", &text.replace("30s..80s", "30s"));
-    run(&folder, "gate my.toml --quick --json g.json", 0);
+    run(&folder, &format!("gate my.toml --quick --json g.json {}", width("--seeds 21", "")), 0);
     let result = &json(&folder.join("g.json"))["results"][2];
     assert!(result["property"] == "I-ONE" && result["seeds"].as_u64() > Some(20), "{result}");
 }
@@ -216,7 +222,7 @@ fn forbidden_harm_hides_no_split_brain_in_any_form() {
     }
     assert!(read(&folder.join("p.html")).contains("<h1>Two copies of web"));
     run(&folder, "expect my.toml --seeds 2", 0);
-    let red = run(&folder, "gate my.toml --quick", 1);
+    let red = run(&folder, "gate my.toml --quick --seeds 6", 1);
     assert!(red.contains("Two copies of web") && !red.contains("vm1 was killed on"), "{red}");
 }
 
@@ -227,7 +233,7 @@ fn a_key_without_effect_is_named() {
     write(&folder, "my.toml", &format!("{plain}[expect]\nhardened = \"holds\"\n"));
     each_form_says(&folder, 0, "hardened under [expect] has no effect here");
     assert!(
-        run(&folder, "gate my.toml --quick --set no_path_retry=40", 0).contains("no_path_retry has no effect here")
+        run(&folder, "gate my.toml --quick FEW --set no_path_retry=40", 0).contains("no_path_retry has no effect here")
     );
     let named = |text: String| Scenario::parse("my", "my.toml", &text).unwrap().without_effect().concat();
     assert!(
@@ -308,7 +314,7 @@ fn a_green_gate_has_no_harm_in_longer_runs_and_the_commands_agree() {
 /// Compares the gate of `my.toml`, which has this text, with the other commands and with longer runs. Returns whether it
 /// is green.
 fn gate_agrees(folder: &Path, text: &str, set: &str) -> Result<bool, TestCaseError> {
-    let gate = leaselab_in(folder, &format!("gate my.toml --quick --set {set} --json g.json"));
+    let gate = leaselab_in(folder, &format!("gate my.toml --quick FEW --set {set} --json g.json"));
     let (is_green, about) = (gate.status.success(), format!("--set {set}\n{text}\n{}", printed(&gate)));
     prop_assert!(is_green || gate.status.code() == Some(1), "{}", about);
     let result = &json(&folder.join("g.json"))["results"][2];

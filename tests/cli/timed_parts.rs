@@ -1,7 +1,7 @@
 //! `simulate --shard` with `--budget`, and what `merge` says about its parts. How many seeds fit into a budget depends on
 //! the computer, so the tests compare each part with the seeds that it names.
 
-use crate::support::{assert_misuse, folder, is_misuse, json, leaselab_in, printed, shell, stdout, unwrapped};
+use crate::support::{assert_misuse, folder, is_misuse, json, leaselab_in, printed, shell, stdout, unwrapped, width};
 use serde_json::{Value, json};
 use std::path::Path;
 
@@ -12,7 +12,7 @@ fn run(folder: &Path, line: &str) -> (i32, String) {
 
 /// Runs a part with a budget in which it finishes a seed, and returns its range of seeds.
 fn timed_part(folder: &Path, campaign: &str, shard: &str, file: &str) -> (u64, u64) {
-    let range = (0..8).find_map(|attempt| {
+    let range = (0..16).find_map(|attempt| {
         let line = format!("simulate {campaign} --shard {shard} --budget {}ms -j 2 --json {file}", 30 << attempt);
         let (status, said) = run(folder, &line);
         assert_ne!(status, 2, "{line}: {said}");
@@ -101,12 +101,15 @@ fn merge_gives_the_whole_command_for_a_violation() {
         ("'my file.toml' --profile sanlock_3_8_5 --property I-EX --seeds 3", " 'my file.toml' "),
         ("daemon-crash --profile sanlock_3_8_5 --set io_timeout=5 --property I-EX --seeds 3", " --set "),
         ("--generated --profile sanlock_3_8_5 --guided --seeds 1..2", " generated-1"),
-    ] {
-        shell(here, &format!("leaselab simulate {campaign} --shard 1/1 --json part"));
+    ]
+    .into_iter()
+    .take(width(3, 4))
+    {
+        shell(here, &format!("leaselab simulate {campaign} --shard 1/1 --json part -q"));
         let (_, said) = run(here, "merge part --json merged");
         let again = said.lines().find_map(|line| line.strip_prefix("Again: ")).expect("it has a command");
         assert!(again.contains(words), "{again}");
-        shell(here, &format!("{again} --json again"));
+        shell(here, &format!("{again} --json again -q"));
         let [merged, again] = ["merged", "again"].map(|file| json(&here.join(file))["results"][0].take());
         let found =
             |it: &Value| it["violations"].as_array().unwrap().iter().map(|it| it["what"].clone()).collect::<Vec<_>>();

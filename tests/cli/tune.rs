@@ -1,7 +1,7 @@
 //! Tests `tune` as a user runs it: the answer comes first and fits a terminal, and if there is no answer, the output
 //! states the reason.
 
-use crate::support::{LEASELAB, folder, is_misuse, json, leaselab_in, read, root, stdout, unwrapped};
+use crate::support::{LEASELAB, folder, is_misuse, is_wide, json, leaselab_in, read, root, stdout, unwrapped};
 use std::path::Path;
 use std::process::Command;
 use std::sync::LazyLock;
@@ -231,8 +231,12 @@ fn warnings_accompany_the_advice() {
     // With --lvm, a page or a JSON file takes hundreds of runs, so these are those of another test.
     let (status, text) = without_page("--length 180s --lvm");
     assert!(status == Some(0) && text.contains("--sanlock-timeout 31"), "{text}");
-    let (_, answer, page) = &*crate::shared_lvm::TUNED;
-    for text in [&text, page, &answer["warnings"].to_string()] {
+    let mut texts = vec![text];
+    if is_wide() {
+        let (_, answer, page) = &*crate::shared_lvm::TUNED;
+        texts.extend([page.clone(), answer["warnings"].to_string()]);
+    }
+    for text in texts {
         assert!(text.contains(incus) && !text.contains(ABOVE_29), "{text}");
     }
 }

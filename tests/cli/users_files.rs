@@ -2,7 +2,7 @@
 //! must not contradict each other, and a green gate must hide no harm.
 
 use crate::harness::{again, assert_same_verdicts};
-use crate::support::{depth, folder, json, run};
+use crate::support::{depth, folder, is_wide, json, run, width};
 use leaselab::Gate;
 use scenarios::{Case, RandomStream, Range, RunRequest, Scenario, map_in_parallel, moments};
 
@@ -44,11 +44,14 @@ fn users_file(number: u64) -> String {
 }
 
 /// Returns whether the gate of this file is green.
-fn judge_in_all_ways(number: u64) -> bool {
+fn judge_in_all_ways(number: u64, is_wide: bool) -> bool {
     let (folder, text) = (folder(&format!("users-file-{number}")), users_file(number));
     std::fs::write(folder.join("scenario.toml"), &text).unwrap();
-    let report = Gate::new([&text]).quick().jobs(1).run().unwrap();
-    assert_same_verdicts(&report, &folder, "gate scenario.toml --quick -j1");
+    let gate = Gate::new([&text]).quick().jobs(1);
+    let (gate, seeds) =
+        if is_wide { (gate, String::new()) } else { (gate.seeds(0..SEEDS), format!("--seeds {SEEDS}")) };
+    let report = gate.run().unwrap();
+    assert_same_verdicts(&report, &folder, &format!("gate scenario.toml --quick -j1 {seeds}"));
     let verdict_of_what_if = |seeds: std::ops::Range<u64>| {
         run(&folder, &format!("what-if scenario.toml --set watchdog=60 -j1 --seeds {seeds:?} --json what-if.json"), 0);
         json(&folder.join("what-if.json"))["columns"][0]["verdict"].clone()
@@ -79,7 +82,8 @@ fn judge_in_all_ways(number: u64) -> bool {
 
 #[test]
 fn gate_what_if_and_library_agree_and_green_hides_no_harm() {
-    let greens = map_in_parallel(0..depth(8, 300), 2, &|| true, judge_in_all_ways);
+    let is_wide = is_wide();
+    let greens = map_in_parallel(0..width(4, depth(8, 300)), 2, &|| true, |number| judge_in_all_ways(number, is_wide));
     println!("{} of {} files are green", greens.iter().filter(|is_green| **is_green).count(), greens.len());
     assert!(greens.contains(&true) && greens.contains(&false), "{greens:?}");
 }

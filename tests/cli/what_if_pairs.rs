@@ -138,7 +138,7 @@ fn broken_limits_are_counted_as_the_gate_judges_them() {
     assert_eq!(columns(&found, "runs_breaking_limits"), [8, 0], "{found}");
     assert_eq!(found["best"], "io_timeout=30", "{found}");
     for (io_timeout, status) in [(10, 1), (30, 0)] {
-        for command in ["gate o.toml --quick", "simulate o.toml --count --seeds 8"] {
+        for command in ["gate o.toml --quick FEW", "simulate o.toml --count --seeds 8"] {
             let output = leaselab_in(&folder, &format!("{command} --set io_timeout={io_timeout}"));
             assert_eq!(output.status.code(), Some(status), "{}", printed(&output));
         }
@@ -149,7 +149,7 @@ fn broken_limits_are_counted_as_the_gate_judges_them() {
 fn a_fault_of_sanlocks_own_io_says_that_it_spares_the_vms() {
     let folder = folder("pairs-writes-fail");
     let file = format!("{DATA}/writes-fail.toml");
-    for command in ["simulate FILE --seeds 2", "gate FILE --quick", "what-if FILE --set io_timeout=12 --seeds 1"] {
+    for command in ["simulate FILE --seeds 2", "gate FILE --quick FEW", "what-if FILE --set io_timeout=12 --seeds 1"] {
         let output = leaselab_in(&folder, &format!("{} --json out.json", command.replace("FILE", &file)));
         for form in [unwrapped(&stdout(&output)), read(&folder.join("out.json"))] {
             assert!(form.contains("writes-fail has no effect on the I/O of VMs"), "{command}: {form}");

@@ -46,7 +46,7 @@ fn a_split_brain_after_the_duration_is_found_and_outranks_other_harm() {
     let text = sample("harm/two-writers-after-the-end");
     for (name, limits) in [("free", ""), ("limited", "never = ['kill', 'downtime', 'failed-write']")] {
         let folder = desk(name, &format!("{text}{limits}"));
-        says(&folder, "gate my.toml --quick", 1, "wrote to volume vg0/data");
+        says(&folder, "gate my.toml --quick --seeds 6", 1, "wrote to volume vg0/data");
         says(&folder, "simulate my.toml --seeds 2 --trace t.trace", 1, "wrote to volume vg0/data");
         says(&folder, "replay t.trace --strict", 0, "");
         says(&folder, "what-if my.toml --set io_timeout=11 --seeds 2", 0, "two hosts write to one volume");
@@ -68,7 +68,7 @@ fn only_a_users_run_goes_on_and_only_if_it_must() {
 #[test]
 fn a_limit_on_time_is_decided_after_the_duration() {
     let vm = sample("harm/restart-within");
-    says(&desk("restart", &vm), "gate my.toml --quick", 1, "db was down");
+    says(&desk("restart", &vm), "gate my.toml --quick --seeds 6", 1, "db was down");
     says(&desk("in-time", &vm.replace("0s..100s", "0s..900s")), "simulate my.toml --seeds 3", 0, "");
     assert_eq!(violated(&vm.replace("0s..100s", "800s..900s")), Some("I-UP"));
     assert_eq!(violated(&vm.replace("power-loss", "shut-down-vm")), None);
@@ -90,7 +90,7 @@ fn an_undecided_limit_on_time_is_a_doubt() {
 #[test]
 fn downtime_counts_from_the_order_to_start() {
     let text = sample("harm/late-start");
-    says(&desk("start", &text), "gate my.toml --quick", 1, "db was down for longer than the scenario allows");
+    says(&desk("start", &text), "gate my.toml --quick --seeds 6", 1, "db was down for longer than the scenario allows");
     assert_eq!(run_as("my", &text).0.harm.downtimes[0].from, Instant(120_000_000));
     for name in ["untested/failed-handover", "untested/failed-cold-move"] {
         assert_eq!(violated(&sample(name)), Some("I-UP"), "{name}");
@@ -109,13 +109,13 @@ fn downtime_counts_from_the_order_to_start() {
 fn failed_writes_are_named_and_can_be_forbidden() {
     let text = sample("harm/failed-writes");
     let folder = desk("writes", &text);
-    says(&folder, "gate my.toml --quick --json g.json", 0, "writes to volumes failed");
+    says(&folder, "gate my.toml --quick FEW --json g.json", 0, "writes to volumes failed");
     assert!(json(&folder.join("g.json"))["harm"][0]["volumes"]["failed_writes"].as_u64() > Some(0));
     let best = "no_path_retry=16 has no volumes with failed writes";
     says(&folder, "what-if my.toml --set no_path_retry=16 --seeds 20 --json w.json", 0, best);
     assert_eq!(json(&folder.join("w.json"))["columns"][0]["volumes_with_failed_writes"]["value"], 1.0);
 
     let folder = desk("forbidden", &text.replace("\"reset\"", "\"failed-write\""));
-    says(&folder, "gate my.toml --quick", 1, "got an I/O error");
-    says(&folder, "gate my.toml --quick --set no_path_retry=16", 0, "");
+    says(&folder, "gate my.toml --quick --seeds 6", 1, "got an I/O error");
+    says(&folder, "gate my.toml --quick FEW --set no_path_retry=16", 0, "");
 }

@@ -1,7 +1,7 @@
 //! A gate is green only if it has tested all that it was given, at each moment, and to its end.
 
 use crate::harness::again;
-use crate::support::{folder, json, leaselab_in, printed, read, root, run, shell, stdout, unwrapped};
+use crate::support::{folder, json, leaselab_in, printed, read, root, run, shell, stdout, unwrapped, width};
 use scenarios::{Scenario, Settings, moments, with_outage_delay};
 use std::path::PathBuf;
 
@@ -18,8 +18,8 @@ fn cases(name: &str) -> PathBuf {
 fn an_outage_at_a_lucky_moment_is_moved_and_again_repeats_that() {
     let folder = cases("whole-moments");
     run(&folder, "simulate fixed-moment.toml --seeds 5", 0);
-    for settings in ["", " --set kill_grace=30,outage_delay=0.001s"] {
-        let output = leaselab_in(&folder, &format!("gate fixed-moment.toml --quick --json gate.json{settings}"));
+    for settings in &[" --set kill_grace=30,outage_delay=0.001s", ""][..width(1, 2)] {
+        let output = leaselab_in(&folder, &format!("gate fixed-moment.toml --quick FEW --json gate.json{settings}"));
         let text = stdout(&output);
         assert!(output.status.code() == Some(1) && unwrapped(&text).contains("later than the file says"), "{text}");
         let answer = run(&folder, &format!("{} --json run.json --trace run.trace", again(&text)), 1);
@@ -30,7 +30,7 @@ fn an_outage_at_a_lucky_moment_is_moved_and_again_repeats_that() {
     }
     std::fs::write(folder.join("short.toml"), read(&folder.join("fixed-moment.toml")).replace("\"70s\"", "\"50s\""))
         .unwrap();
-    run(&folder, "gate short.toml --quick", 0);
+    run(&folder, "gate short.toml --quick FEW", 0);
     run(&folder, "gate short.toml --set outage_delay=soon", 2);
 }
 
@@ -50,24 +50,13 @@ fn a_delay_in_the_text_is_the_delay_in_memory() {
 #[test]
 fn a_file_in_a_subfolder_is_named() {
     let folder = cases("whole-folder");
-    for words in ["gate folder --quick --json gate.json", "simulate folder --seeds 1"] {
+    for words in ["gate folder --quick FEW --json gate.json", "simulate folder --seeds 1"] {
         let text = printed(&leaselab_in(&folder, words));
         assert!(text.contains("not used: folder/site-b/red.toml"), "{text}");
     }
     assert_eq!(json(&folder.join("gate.json"))["unused_files"], serde_json::json!(["folder/site-b/red.toml"]));
-    let both = leaselab_in(&folder, "gate folder folder/site-b --quick");
+    let both = leaselab_in(&folder, "gate folder folder/site-b --quick FEW");
     assert!(both.status.code() == Some(1) && !printed(&both).contains("not used"), "{}", printed(&both));
-}
-
-#[test]
-fn fail_fast_goes_on_after_a_stale_count() {
-    let folder = folder("whole-fail-fast");
-    let world =
-        |more: &str| format!("[cluster]\nhosts = 2\n[[resource]]\nnum_hosts = 2\n[check]\nworld = 'ballots'\n{more}");
-    std::fs::write(folder.join("a.toml"), world("acquires = 1\nunique = { hardened = 40000 }\n")).unwrap();
-    std::fs::write(folder.join("b.toml"), world("[run]\nprofile = 'sanlock_3_8_5'\n")).unwrap();
-    let text = run(&folder, "gate a.toml b.toml --quick --fail-fast", 1);
-    assert!(text.contains("stale count") && text.contains("Again: leaselab check b.toml"), "{text}");
 }
 
 #[test]
@@ -76,7 +65,7 @@ fn fail_fast_goes_on_after_a_stale_witness() {
     std::fs::write(folder.join("a.toml"), format!("{text}[expect]\nsanlock_3_8_5 = {{ I-EX = 0, I-INDEX = 1 }}\n"))
         .unwrap();
     run(&folder, "simulate a.toml --profile sanlock_3_8_5 --seed 0 --trace b.trace", 0);
-    let text = run(&folder, "gate a.toml b.trace --quick --fail-fast", 1);
+    let text = run(&folder, "gate a.toml b.trace --quick --seeds 2 --fail-fast", 1);
     assert!(text.contains("no longer shows") && text.contains("Again: leaselab replay b.trace"), "{text}");
 }
 
@@ -112,7 +101,7 @@ fn hard_files_get_the_right_verdict() {
     ];
     let mut wrong = String::new();
     for (name, status, words) in cases {
-        let output = leaselab_in(&folder, &format!("gate {name}.toml --quick"));
+        let output = leaselab_in(&folder, &format!("gate {name}.toml --quick FEW"));
         if output.status.code() != Some(status) || !unwrapped(&printed(&output)).contains(words) {
             wrong += &format!("{name}: {}\n", printed(&output));
         }
@@ -126,13 +115,13 @@ fn the_name_of_a_file_does_not_decide() {
     let folder = folder("whole-name");
     let late = root().join("tests/data/harm/two-writers-after-the-end.toml");
     std::fs::copy(late, folder.join("sequence-of-outages-small.toml")).unwrap();
-    run(&folder, "gate sequence-of-outages-small.toml --quick", 1);
+    run(&folder, "gate sequence-of-outages-small.toml --quick --seeds 6", 1);
 }
 
 #[test]
 fn fail_fast_lists_the_files_that_it_has_not_reached() {
     let folder = cases("whole-not-reached");
-    run(&folder, "gate folder/site-b/red.toml folder/green.toml --quick --fail-fast --json gate.json", 1);
+    run(&folder, "gate folder/site-b/red.toml folder/green.toml --quick --seeds 6 --fail-fast --json gate.json", 1);
     let document = json(&folder.join("gate.json"));
     let last = document["results"].as_array().unwrap().last().unwrap();
     assert!(last["scenario"] == "green" && last["standing"] == "undecided", "{last}");

@@ -2,8 +2,8 @@
 
 use crate::one_answer::{CALM, CRASH, MIXED, shell, suggested, write};
 use crate::support::{
-    LEASELAB, SANLOCK, assert_misuse, command, depth, folder, is_installed, leaselab_in, path, printed, read, root,
-    sanlock_is_installed, stdout, unwrapped,
+    LEASELAB, SANLOCK, assert_misuse, command, depth, folder, is_installed, is_wide, leaselab_in, path, printed, read,
+    root, sanlock_is_installed, stdout, unwrapped, width,
 };
 use model::history::Property;
 use reports::account::Account;
@@ -39,13 +39,13 @@ fn what_the_templates_propose_leads_to_a_split_brain() {
     let folder = folder("new-proposals");
     let lease = stdout(&leaselab_in(&folder, "scenario new"));
     write(&folder, "lease.toml", &lease.replace("# io_timeout =", "io_timeout ="));
-    assert!(run(&folder, "simulate lease.toml", 1).starts_with("Two hosts owned the same lease"));
+    assert!(run(&folder, "simulate lease.toml -q", 1).starts_with("Two hosts owned the same lease"));
 
     let vm = stdout(&leaselab_in(&folder, "scenario new vm")).replace("\ndo = \"cut\"", "\ndo = \"cut-link\"");
     let (before, event) = vm.split_once("# [[event]]").expect("it proposes an event");
     write(&folder, "vm.toml", &format!("{before}[[event]]{}", event.replace("\n# ", "\n")));
     run(&folder, "simulate vm.toml --seeds 0..10", 0);
-    assert!(run(&folder, "simulate vm.toml --profile without_leases --trace vm.trace", 1).starts_with("Two copies"));
+    assert!(run(&folder, "simulate vm.toml --profile without_leases --trace vm.trace -q", 1).starts_with("Two copies"));
     // The manager's decisions would remain without the faults that led to them.
     let shrunk = run(&folder, "shrink vm.trace", 0);
     assert!(shrunk.contains("was told by a person"), "{shrunk}");
@@ -96,7 +96,7 @@ fn a_shrunk_trace_keeps_its_cause_and_is_red_until_the_fix() {
     let shrunk = simulate_and_shrink(&folder, CRASH, 0);
     assert!(shrunk.contains("sanlock was killed on host B"), "{shrunk}");
     assert!(shrunk.contains("leaselab replay small.trace --expect holds"), "{shrunk}");
-    for trace in ["run.trace", "small.trace"] {
+    for trace in &["small.trace", "run.trace"][..width(1, 2)] {
         run(&folder, &format!("replay {trace}"), 0);
         run(&folder, &format!("replay {trace} --expect violated"), 0);
         run(&folder, &format!("replay {trace} --expect holds"), 1);
@@ -106,7 +106,8 @@ fn a_shrunk_trace_keeps_its_cause_and_is_red_until_the_fix() {
 
     // Another engine is not yet a fixed one: with the fix the test is green, and with any other change still red.
     let trace = read(&folder.join("small.trace"));
-    for (behaviour, status) in [("rejoin", 0), ("join_confirmation", 1), ("own_vote", 1)] {
+    for (behaviour, status) in [("rejoin", 0), ("join_confirmation", 1), ("own_vote", 1)].into_iter().skip(width(1, 0))
+    {
         let changed = format!("| [behaviours]\n| with = [\"{behaviour}\"]\n| [run]");
         write(&folder, "changed.trace", &trace.replace("| [run]", &changed));
         run(&folder, "replay changed.trace --expect holds", status);
@@ -129,11 +130,11 @@ fn the_suggested_witnesses_make_the_gate_green() {
     let folder = folder("witnesses-of-own");
     for expect in ["", "[expect] # known\nhardened = \"holds\"\n"] {
         write(&folder, "my file.toml", &format!("{CRASH}{expect}"));
-        let red = stdout(&leaselab_in(&folder, &["gate", "--quick", "my file.toml"]));
+        let red = stdout(&leaselab_in(&folder, &["gate", "--seeds=6", "my file.toml"]));
         let command = suggested(&red).into_iter().find(|it| it.contains(" expect ")).expect("it is suggested");
         assert!(shell(&folder, &format!("{command} --seeds 0..20")).status.success());
         assert!(read(&folder.join("my file.toml")).starts_with(CRASH.trim_end()));
-        let green = leaselab_in(&folder, &["gate", "--quick", "my file.toml"]);
+        let green = leaselab_in(&folder, &["gate", width("--seeds=30", "--quick"), "my file.toml"]);
         assert_eq!(green.status.code(), Some(0), "{}", printed(&green));
         assert!(unwrapped(&stdout(&green)).contains("(sanlock_3_8_5): Two hosts can own"), "{}", printed(&green));
     }
@@ -141,7 +142,7 @@ fn the_suggested_witnesses_make_the_gate_green() {
 
 #[test]
 fn the_action_runs_in_another_repository() {
-    if !is_installed("jq") {
+    if !is_installed("jq") || !is_wide() {
         return;
     }
     let folder = folder("action");

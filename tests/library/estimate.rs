@@ -1,6 +1,6 @@
 //! The intervals of estimates contain the probability that plain seeds measure.
 
-use crate::support::depth;
+use crate::support::{depth, is_wide};
 use model::history::Property;
 use reports::estimate::Trees;
 use scenarios::{Behaviours, Case, ProfileName, Scenario, Splitting, map_in_parallel, run_case};
@@ -43,6 +43,10 @@ expect = { beyond = true }
 #[test]
 fn about_95_of_100_intervals_contain_the_probability() {
     let scenario = Scenario::parse("outages", "outages.toml", LONG_OUTAGES_ARE_RARE).expect("it is valid");
+    // Fewer runs would not tell a wrong interval from chance.
+    if !is_wide() {
+        return;
+    }
     let (containing, runs) = containing(&scenario, ProfileName::Hardened, 50, depth(3_000, 8_000), depth(20, 100));
     assert!(containing >= depth(17, 90) && runs > 2.0, "{containing} intervals, {runs} runs per seed");
 }

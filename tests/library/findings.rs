@@ -1,6 +1,6 @@
 //! The conditions and remedies of the findings agree with runs of their variations. `--nocapture` lists these.
 
-use crate::support::{depth, sample};
+use crate::support::{depth, sample, width};
 use crate::variations::{self, SEEDS_TO_SHOW, Trial, file_named, first_shown};
 use reports::findings::Variation;
 use scenarios::Scenario;
@@ -28,7 +28,7 @@ fn contradictions(trials: impl Iterator<Item = Trial>, seeds: u64) -> Vec<String
 fn each_variation_ends_as_the_conditions_say() {
     let trials = variations::all().into_iter().filter(|trial| trial.variation != Variation::Remedy);
     let (newcomer, others): (Vec<_>, Vec<_>) = trials.partition(|trial| trial.finding.scenario == "newcomer-no-fault");
-    let lines = contradictions(newcomer.into_iter().chain(sample(others, 4)), depth(2, 50));
+    let lines = contradictions(newcomer.into_iter().chain(sample(others, width(12, 4))), depth(2, 50));
     assert!(lines.is_empty(), "{}", lines.join("\n"));
     assert_eq!(variations::unused_neighbours(), [""; 0]);
 }

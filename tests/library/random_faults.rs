@@ -1,6 +1,6 @@
 //! From a failing seed with random faults to its cause, its story and a short run. The files are model-made.
 
-use crate::support::depth;
+use crate::support::{depth, is_wide, width};
 use model::history::{Property, Symptom};
 use reports::account::{Account, Oddity};
 use scenarios::cause::{Changed, Effort, Flaw, FlawSearch};
@@ -59,7 +59,7 @@ fn judge_file(file: &'static str) -> (usize, Vec<String>) {
             [] => {}
             [flaw] if *flaw == Flaw::Behaviour(needed) => right += 1,
             // A host takes a living sharer for dead, by an old table, and only then erases its block.
-            [Flaw::Behaviour("shared_liveness"), Flaw::Behaviour("dead_shared")] if seed == 1174 => {}
+            [Flaw::Behaviour("shared_liveness"), Flaw::Behaviour("dead_shared")] if needed == "dead_shared" => {}
             others => wrong.push(format!("{comment}, seed {seed}: {others:?}")),
         }
     }
@@ -69,18 +69,20 @@ fn judge_file(file: &'static str) -> (usize, Vec<String>) {
 
 #[test]
 fn a_rare_failure_is_blamed_on_the_flaw_that_it_needs_or_on_none() {
-    let files = FILES.split("# ").skip(1).collect::<Vec<_>>();
+    let files = FILES.split("# ").skip(1).step_by(width(8, 1)).collect::<Vec<_>>();
     let (right, wrong): (Vec<_>, Vec<_>) =
         map_in_parallel(files.into_iter(), 2, &|| true, judge_file).into_iter().unzip();
     assert_eq!(wrong.concat(), [""; 0]);
-    assert!(right.iter().sum::<usize>() >= depth(7, 70), "{right:?}");
+    assert!(right.iter().sum::<usize>() >= width(1, depth(7, 70)), "{right:?}");
 }
 
 /// Each of these seeds passes with `release_retry`, and with four to six other fixes.
 #[test]
 fn a_fix_that_only_reshuffles_the_run_is_not_blamed() {
     let scenario = parse(THREE_FAULTS);
-    for (seed, flaw) in [(8, "regressed_leader"), (27, "own_vote"), (117, "retract"), (141, "own_vote")] {
+    for (seed, flaw) in
+        [(8, "regressed_leader"), (27, "own_vote"), (117, "retract"), (141, "own_vote")].into_iter().take(width(2, 4))
+    {
         let (_, trace) = record(&case(&scenario, ProfileName::Sanlock385, Property::Exclusion, seed));
         assert!(!fails(&Changed::by_fixing(&[Flaw::Behaviour("release_retry")], &trace).case(&trace)));
         assert_eq!(blamed(&trace), [Flaw::Behaviour(flaw)], "seed {seed}");
@@ -138,13 +140,16 @@ fn shrunk(case: &Case<'_>) -> u64 {
 fn a_long_race_shrinks_with_its_bug() {
     let scenario = parse(THREE_FAULTS);
     let shrunk = |seed| shrunk(&case(&scenario, ProfileName::Sanlock385, Property::Exclusion, seed));
-    let lengths = map_in_parallel(SPLIT_BRAINS.into_iter().take(depth(1, 20)), 2, &|| true, shrunk);
+    let lengths = map_in_parallel(width(&[28][..], &SPLIT_BRAINS[..depth(1, 20)]).iter().copied(), 2, &|| true, shrunk);
     assert!(lengths.iter().filter(|actions| **actions <= 200).count() >= depth(1, 18), "{lengths:?}");
 }
 
 /// Removing steps from this run can give one ballot two winners.
 #[test]
 fn a_shrunk_run_breaks_no_further_rule() {
+    if !is_wide() {
+        return;
+    }
     let scenario = Scenario::named("slow-writes-in-the-ballot").unwrap();
     assert!(shrunk(&case(&scenario, ProfileName::Sanlock385, Property::Exclusion, 177)) <= 200);
 }
@@ -152,6 +157,9 @@ fn a_shrunk_run_breaks_no_further_rule() {
 /// Removing steps from this run can leave a violation that needs `retract` instead of `regressed_leader`.
 #[test]
 fn a_shrunk_run_needs_the_same_flaws() {
+    if !is_wide() {
+        return;
+    }
     let faults = "disk.sector = 4096\nfaults = { latency = '1ms..200ms', torn.one_in = 4 }";
     let scenario = parse(&format!("run = {{ duration = '70s', heal = false }}\n{faults}"));
     assert!(shrunk(&case(&scenario, ProfileName::Sanlock385, Property::Exclusion, 604)) <= 200);

@@ -1,6 +1,4 @@
-//! Bugs that were found, stored as traces. Each trace must still violate the property that its head names. Traces
-//! remain usable when the engine changes, so this test only compares the verdict. `leaselab replay --strict` compares
-//! the text.
+//! Each stored bug of sanlock is gone with its fix. `tests/cli/stored_bugs.rs` tests that it shows without the fix.
 
 use crate::support::root;
 use model::history::Property;
@@ -24,41 +22,11 @@ fn read(folder: &str) -> Vec<(String, Trace)> {
     files.into_iter().map(read).collect()
 }
 
-/// Reads the traces of a folder, and checks that each still has its verdict.
-fn traces(folder: &str) -> Vec<(String, Trace)> {
-    let traces = read(folder);
-    for (name, trace) in &traces {
-        let replayed = replay(trace, &trace.case(), &mut ());
-        assert!(replayed.agrees_with(trace), "{name}: {}", replayed.verdict);
-    }
-    traces
-}
-
-#[test]
-fn each_trace_still_shows_its_violation() {
-    // This omits the traces of mutants, which are in a folder below. Only a program with mutants can replay them, which
-    // another test does.
-    let traces = traces("tests/traces");
-    assert!(traces.len() >= 4, "only {} traces", traces.len());
-}
-
-/// Bugs of our own engine that were fixed. The traces are from the engine that had them.
-#[test]
-fn what_was_mended_stays_mended() {
-    let traces = read("tests/traces/mended");
-    assert!(!traces.is_empty());
-    for (name, trace) in traces {
-        assert!(matches!(trace.verdict, Claim::Violated(_)), "{name} claims {}", trace.verdict);
-        let replayed = replay(&trace, &trace.case(), &mut ());
-        assert!(replayed.verdict.holds(), "{name}: {}", replayed.verdict);
-    }
-}
-
 /// The mistakes that 3.8.5 makes when many faults happen: one trace for each behaviour that fixes one. The file has the
 /// name of the behaviour.
 #[test]
 fn each_weak_point_of_3_8_5_is_closed_by_its_behaviour() {
-    let traces = traces("tests/traces/storm");
+    let traces = read("tests/traces/storm");
     assert!(traces.len() >= 20, "only {} traces", traces.len());
     for (behaviour, trace) in traces {
         assert_eq!(trace.profile, ProfileName::Sanlock385, "{behaviour}");

@@ -261,7 +261,7 @@ fn merged_parts_without_their_options_say_what_is_unknown() {
     assert!(!call(&format!("{merge} --json merged.json"), &own).out.contains("No rule was broken"));
     assert_eq!(json(&own.join("merged.json"))["options_unknown"], true);
     for part in 1..=2 {
-        let done = call(&format!("simulate power-loss --seeds 0..4 --shard {part}/2 --json part{part}.json"), &own);
+        let done = call(&format!("simulate power-loss --seeds 0..16 -q --shard {part}/2 --json part{part}.json"), &own);
         assert_eq!(done.status, 0, "{}", done.last_word());
     }
     assert!(!is_warned());

@@ -51,10 +51,6 @@ fn distinct(ending: &str) -> Vec<&'static File> {
     FILES.iter().filter(|file| file.name.ends_with(ending) && texts.insert(&file.text)).collect()
 }
 
-/// Traces of mutants from the first release that do not come to the verdict that they state. The engine around these
-/// deliberate bugs has changed, and the second release has other traces of them.
-const OUTDATED: [&str; 3] = ["/B26g.trace", "/B29a.trace", "/B69a.trace"];
-
 #[test]
 fn every_scenario_opens_and_has_no_ignored_demand() {
     let files = distinct(".toml");
@@ -81,20 +77,22 @@ fn every_trace_comes_to_its_verdict() {
     // The trace of an engine with a deliberate bug needs a program that was built with mutants.
     files.retain(|file| cfg!(feature = "mutants") || !file.text.contains("\nmutant "));
     assert!(files.len() > 100);
-    let files = Vec::from_iter(sample(files, 8));
+    let mut files = Vec::from_iter(sample(files, 8));
+    // If such a trace is outdated, its scenario is searched in vain for seconds.
+    let is_wide = crate::support::is_wide();
+    files.retain(|file| is_wide || !file.name.contains("/mended/"));
     let broken = breaks(&files, |index, File { version, name, text }| {
         std::fs::write(all.join(format!("{index}.trace")), text).expect("it can be written");
         let done = call(&format!("replay {index}.trace"), &all);
-        let is_outdated = *version == VERSIONS[0] && OUTDATED.iter().any(|outdated| name.ends_with(outdated));
         // `mended` has violations of an engine that was corrected since.
-        let expected = i32::from(is_outdated || name.contains("/mended/"));
+        let expected = i32::from(name.contains("/mended/"));
         if done.status == expected { Vec::new() } else { vec![format!("{version} {name}: {}", done.last_word())] }
     });
     assert!(broken.is_empty(), "{} of {} traces:\n{}", broken.len(), files.len(), broken.join("\n"));
 }
 
-/// `corrected.tsv` lists the exceptions: a property that has become stricter, a world whose states have changed with
-/// the engine, or a run that has changed with the manager. The long searches are left out.
+/// `corrected.tsv` lists the exceptions: a property that has become stricter, or a run that has changed with the
+/// manager. The long searches are left out.
 #[test]
 #[ignore = "a gate for each release: cargo test --release --test released -- --ignored"]
 fn every_scenario_comes_to_its_verdict() {

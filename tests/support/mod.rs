@@ -7,7 +7,7 @@ mod depth;
 mod optional;
 
 #[allow(unused_imports)]
-pub(crate) use depth::{depth, is_deep, sample};
+pub(crate) use depth::{depth, is_deep, is_wide, sample, width};
 
 use expect_test::Expect;
 use optional::{has, say_skipped};
@@ -44,14 +44,18 @@ pub(crate) fn json(file: &Path) -> Value {
     serde_json::from_str(&read(file)).unwrap_or_else(|error| panic!("{}: {error}", file.display()))
 }
 
-/// The arguments of a program: a list, or one text that is split at blanks. In a text, `ROOT` stands for [`root`].
+/// The arguments of a program: a list, or one text that is split at blanks. In a text, `ROOT` stands for [`root`],
+/// and `FEW` limits a gate to six seeds unless the tests are wide.
 pub(crate) trait Arguments: std::fmt::Debug {
     fn words(&self) -> Vec<String>;
 }
 
 impl Arguments for str {
     fn words(&self) -> Vec<String> {
-        self.split_whitespace().map(|word| word.replace("ROOT", env!("CARGO_MANIFEST_DIR"))).collect()
+        let words = self
+            .split_whitespace()
+            .filter_map(|word| if word == "FEW" { width(Some("--seeds=6"), None) } else { Some(word) });
+        words.map(|word| word.replace("ROOT", env!("CARGO_MANIFEST_DIR"))).collect()
     }
 }
 
@@ -167,9 +171,13 @@ pub(crate) fn transcript(output: &Output) -> String {
     format!("status {status}\n{}{messages}", stdout(output)).replace(env!("CARGO_MANIFEST_DIR"), "ROOT")
 }
 
-/// Compares the whole output of `leaselab` with a snapshot. `UPDATE_EXPECT=1 cargo test` renews the snapshots.
+/// Compares the whole output of `leaselab` with a snapshot. `UPDATE_EXPECT=1 cargo test` renews the snapshots, but
+/// never their exit status.
 pub(crate) fn check(arguments: &(impl Arguments + ?Sized), expected: Expect) {
-    expected.assert_eq(&transcript(&leaselab(arguments)));
+    let found = transcript(&leaselab(arguments));
+    let status = expected.data().trim_start().lines().next().unwrap_or_default();
+    assert!(found.starts_with(status), "{arguments:?}: expected {status}, found {found}");
+    expected.assert_eq(&found);
 }
 
 /// Whether a program of this name is on the PATH. See [`has`].
@@ -198,4 +206,13 @@ pub(crate) fn sanlock_5() -> Option<String> {
 #[track_caller]
 pub(crate) fn assert_has(text: &str, parts: &[&str]) {
     parts.iter().for_each(|part| assert!(unwrapped(text).contains(part), "{part}: {text}"));
+}
+
+/// Whether `.ci/renew` runs the tests, which then rewrite their baselines.
+pub(crate) fn is_renewal() -> bool {
+    std::env::var_os("LEASELAB_RENEW").is_some()
+}
+
+pub(crate) fn cores() -> usize {
+    std::thread::available_parallelism().map_or(1, usize::from)
 }

@@ -17,6 +17,16 @@ macro_rules! symptoms {
             pub const fn property(self) -> Property {
                 match self { $( $( Symptom::$name )|+ => Property::$property, )* }
             }
+
+            /// Returns the name of the variant. Traces store it, so it never changes.
+            pub const fn id(self) -> &'static str {
+                match self { $($( Symptom::$name => stringify!($name), )+)* }
+            }
+
+            /// The inverse of [`Symptom::id`].
+            pub fn from_id(id: &str) -> Option<Symptom> {
+                [$($( Symptom::$name, )+)*].into_iter().find(|symptom| symptom.id() == id)
+            }
         }
     };
 }

@@ -1,7 +1,9 @@
 //! The catalogue: the scenario files of `scenarios/catalog/`, which the build script puts into the program. Most are
 //! simulated. The model checker searches the state spaces of the others completely.
 
+use crate::parse::opening_comment;
 use crate::scenario::Scenario;
+use crate::typography;
 
 /// Name and text of each file, sorted by name.
 const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/catalogue.rs"));
@@ -27,20 +29,38 @@ pub fn worlds() -> Vec<Scenario> {
     FILES.iter().filter(|(name, _)| name.starts_with(WORLD)).map(|(name, text)| parse_file(name, text)).collect()
 }
 
+/// Returns the names of [`catalogue`], without parsing its files.
+pub fn scenario_names() -> impl Iterator<Item = &'static str> {
+    FILES.iter().map(|(name, _)| *name).filter(|name| !name.starts_with(WORLD))
+}
+
+/// Returns the names of [`worlds`], without parsing their files.
+pub fn world_names() -> impl Iterator<Item = &'static str> {
+    FILES.iter().map(|(name, _)| *name).filter(|name| name.starts_with(WORLD))
+}
+
+/// Returns the [`Scenario::title`] of a scenario or a world, without parsing its file.
+pub fn title_of(name: &str) -> Option<String> {
+    Some(opening_comment(text_of(name)?).lines().next().unwrap_or(name).to_owned())
+}
+
+fn text_of(name: &str) -> Option<&'static str> {
+    FILES.binary_search_by_key(&name, |(known, _)| known).ok().map(|index| FILES[index].1)
+}
+
 /// Finds a scenario or a world by its name.
 pub(super) fn file_named(name: &str) -> Option<Scenario> {
-    FILES.iter().find(|(known, _)| *known == name).map(|(name, text)| parse_file(name, text))
+    text_of(name).map(|text| parse_file(name, text))
 }
 
 pub(super) fn has_file_named(name: &str) -> bool {
-    FILES.iter().any(|(known, _)| *known == name)
+    text_of(name).is_some()
 }
 
 /// Whether there is a file with the name and the text of this scenario.
 pub(super) fn has_file_of(scenario: &Scenario) -> bool {
-    // Reading a file may change its typography, so a text that differs is read before it counts as different.
-    let is_this = |name: &str, text: &str| text == scenario.text || parse_file(name, text).text == scenario.text;
-    FILES.iter().any(|(name, text)| *name == scenario.name && is_this(name, text))
+    // Reading a file may change its typography, which makes it no other file.
+    text_of(&scenario.name).is_some_and(|text| text == scenario.text || typography::plain(text) == scenario.text)
 }
 
 /// Parses a file of the catalogue. Panics if it is invalid.

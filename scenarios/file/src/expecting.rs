@@ -35,6 +35,17 @@ impl Scenario {
     }
 }
 
+/// Returns the text of a world with another state count for a profile. `None`: the file states none for it.
+pub fn text_with_count(world: &Scenario, profile: ProfileName, states: u64) -> Option<String> {
+    let file = DeTable::parse(&world.text).ok()?.into_inner();
+    let old = file.get("check")?.get_ref().get("unique")?.get_ref().get(profile.id())?.span();
+    let mut digits = states.to_string();
+    for at in (1..digits.len()).rev().skip(2).step_by(3) {
+        digits.insert(at, '_');
+    }
+    Some([&world.text[..old.start], &digits, &world.text[old.end..]].concat())
+}
+
 /// Returns an expectation as the value in `[expect]`: a table of invariants and their witnesses, or a quoted word. A
 /// witness without a seed is written as seed 0.
 fn expectation_text(expected: &Expected) -> String {

@@ -19,7 +19,7 @@ pub mod cluster;
 pub mod commands;
 pub mod derived;
 pub mod durations;
-mod expecting;
+pub mod expecting;
 pub mod extras;
 pub mod faults;
 pub mod forbidden;

@@ -19,6 +19,7 @@ mod drawn;
 mod engines;
 mod exchange;
 mod meaning;
+mod renewal;
 mod text;
 mod timelines;
 
@@ -114,11 +115,12 @@ fn conversations_in(files: &[(&'static str, &'static str)]) -> Vec<Conversation>
     for &(file, text) in files {
         let titles = text.match_indices("== ").filter(|(at, _)| *at == 0 || text.as_bytes()[at - 1] == b'\n');
         let starts = titles.map(|(at, _)| at).collect::<Vec<_>>();
+        let mut line = 1 + text[..starts.first().copied().unwrap_or(0)].matches('\n').count();
         for (index, start) in starts.iter().enumerate() {
             let whole = &text[*start..starts.get(index + 1).copied().unwrap_or(text.len())];
             let (title, rest) = whole.split_once('\n').unwrap_or((whole, ""));
-            let line = text[..*start].matches('\n').count() + 1;
             all.push(Conversation { file, line, title: &title["== ".len()..], text: rest });
+            line += whole.matches('\n').count();
         }
     }
     all
@@ -168,17 +170,19 @@ impl Conversation {
     /// The first answer that differs from the recorded one, or a failed assertion.
     pub fn ask_engine(&self, profile: ProfileName) -> Result<(), Box<Different>> {
         let mut exchanges = self.exchanges(profile, None).into_iter();
-        let Some(Exchange { number, line, expected, found, .. }) = exchanges.find(Exchange::differs) else {
-            return Ok(());
-        };
-        Err(Box::new(Different {
+        exchanges.find(Exchange::differs).map_or(Ok(()), |exchange| Err(self.difference(exchange, profile)))
+    }
+
+    fn difference(&self, exchange: Exchange, profile: ProfileName) -> Box<Different> {
+        let Exchange { number, line, expected, found, .. } = exchange;
+        Box::new(Different {
             place: format!("{}:{number}", self.file),
             title: self.title.to_owned(),
             command: line.text,
             profile,
             expected: expected.unwrap_or_else(|| "no answer".to_owned()),
             found: found.unwrap_or_else(|panic| format!("a panic: {panic}")),
-        }))
+        })
     }
 
     /// Repeats the conversation with a `real` sanlock, and returns each line with its answers. If it was recorded

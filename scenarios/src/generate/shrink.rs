@@ -24,9 +24,9 @@ use scenario_run::simulate::{Outcome, Verdict};
 /// The shrinker ends after about so many actions, which take a few seconds.
 const ACTIONS: u64 = 3_000_000;
 /// Reading and setting up a scenario takes as long as so many actions.
-const SETUP_ACTIONS: u64 = 200;
+pub(crate) const SETUP_ACTIONS: u64 = 200;
 /// An action takes about this many times longer with a real sanlock than with the engine.
-const REAL_IS_SLOWER: u64 = 20;
+pub(crate) const REAL_IS_SLOWER: u64 = 20;
 /// How many other seeds are tried for a change, in each stage. Cheap stages come first.
 const OTHER_SEEDS: [u64; 3] = [0, 4, 24];
 /// How many plain seeds may take the place of a guided run, and with how much work.

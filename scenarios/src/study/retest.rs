@@ -15,7 +15,7 @@ use crate::trace::mend::mended;
 use crate::trace::record::record_while;
 use crate::trace::replay::{replay, replay_and_record};
 use crate::trace::transfer::transfer_to;
-use crate::trace::{Claim, Line, Origin, Replay, Trace};
+use crate::trace::{Claim, Origin, Replay, Trace};
 use model::external::External;
 use model::history::Property;
 use scenario_file::profile::ProfileName;
@@ -27,7 +27,6 @@ use scenario_run::outcome::needs_seed;
 use scenario_run::request::{RunRequest, SLICE};
 use scenario_run::simulate::Verdict;
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 
 /// For how many seeds of a real sanlock [`confirm`] searches if the run of the trace does not show the violation.
 const SEEDS: u64 = 5;
@@ -137,29 +136,12 @@ impl Retest {
     }
 }
 
-/// Whether a verdict has the rule and the symptom of a trace. No format stores the symptom, but each has the sentence about
-/// it in a note. So the two sentences must share most of their plain words. Without that note, the rule decides.
+/// Whether a verdict has the invariant and the symptom of a trace. If the trace names no symptom, the invariant decides.
 fn is_failure_of(trace: &Trace, verdict: &Verdict) -> bool {
-    let plain_words = |text: &str| {
-        let words =
-            text.split([' ', ',', ':']).filter(|word| word.len() > 1 && word.bytes().all(|it| it.is_ascii_lowercase()));
-        words.map(str::to_owned).collect::<BTreeSet<_>>()
-    };
-    // Two owners on one host and on two have the same words.
-    let hosts_in =
-        |text: &str| trace.scenario.hosts.iter().filter(|host| text.contains(&format!(" {} ", host.label))).count();
-    let states_violation =
-        |line: &&Line| matches!(line, Line::Note(note) if note.trim_start().starts_with("# violated I-"));
-    let has_same_words = match trace.lines.iter().rfind(states_violation) {
-        Some(Line::Note(note)) => {
-            let (old, new) = (plain_words(note), plain_words(&verdict.to_string()));
-            2 * old.intersection(&new).count() > old.len().min(new.len())
-                && (trace.verdict != Claim::Violated(Property::Exclusion)
-                    || hosts_in(note) == hosts_in(&verdict.to_string()))
-        }
-        _ => true,
-    };
-    Claim::of(verdict) == trace.verdict && has_same_words
+    match (trace.symptom(), verdict) {
+        (Some(symptom), Verdict::Violated(violation)) => violation.symptom == symptom,
+        _ => Claim::of(verdict) == trace.verdict,
+    }
 }
 
 fn find_run(

@@ -13,6 +13,7 @@
 //! seed 17
 //! route 0:1f-c2                                            of a guided run; usually missing
 //! verdict violated I-EX                                    or: holds, or: asserted
+//! symptom TwoOwnersOnTwoHosts                              how it is violated; missing up to 0.6.0
 //! wanted I-EX                                              the run continued after other violations; usually missing
 //! replay by seed                                           the actions do not show the verdict; usually missing
 //! digest 0123456789abcdef                                  of all events
@@ -54,7 +55,7 @@ pub(crate) mod world_text;
 
 use crate::trace::read::{Reader, lines_of};
 use lease_core::mutants::Mutant;
-use model::history::Property;
+use model::history::{Property, Symptom};
 use model::limits::Budget;
 use model::setup::Setup;
 use model::{Action, Instant, Limits};
@@ -98,6 +99,8 @@ pub struct Trace {
     setup: Setup,
     /// The route of a guided run, with which its seed can be simulated again.
     pub(crate) route: Route,
+    /// See [`Trace::symptom`].
+    symptom: Option<Symptom>,
     pub(crate) replay: Replay,
     pub(crate) origin: Origin,
 }
@@ -216,6 +219,13 @@ impl Trace {
         self.origin
     }
 
+    /// Returns the id of the violation. `None`: the trace states no violation, or is from 0.6.0 or earlier.
+    #[doc(hidden)]
+    pub fn symptom(&self) -> Option<Symptom> {
+        // Callers and editors may change the verdict alone.
+        self.symptom.filter(|symptom| self.verdict == Claim::Violated(symptom.property()))
+    }
+
     /// Returns the property whose violation alone counts when the run is repeated with a change.
     pub(crate) fn property_under_test(&self) -> Option<Property> {
         if let Claim::Violated(property) = self.verdict { Some(property) } else { self.wanted }
@@ -299,6 +309,9 @@ impl fmt::Display for Head<'_> {
             writeln!(f, "route {}", head.route)?;
         }
         writeln!(f, "verdict {}", head.verdict)?;
+        if let Some(symptom) = head.symptom() {
+            writeln!(f, "symptom {}", symptom.id())?;
+        }
         if let Some(wanted) = head.wanted {
             writeln!(f, "wanted {wanted}")?;
         }

@@ -9,7 +9,7 @@ use crate::trace::run::Run;
 use crate::trace::{BEYOND, BadTrace, Claim, Head, Line, Replay, Trace, VERSION, WITHIN, parse_limits, parse_moment};
 use lease_core::mutants::Mutant;
 use model::external::External;
-use model::history::Property;
+use model::history::{Property, Symptom};
 use model::setup::Setup;
 use model::{Action, Instant};
 use scenario_file::released;
@@ -207,6 +207,10 @@ impl<'a> Reader<'a> {
             "asserted" => Some(Claim::Asserted),
             _ => Property::from_id(text.strip_prefix("violated ")?).map(Claim::Violated),
         })?;
+        let symptom = match self.peek().is_some_and(|line| line.starts_with("symptom ")) {
+            true => Some(self.read_field("symptom", "an id such as TwoOwnersOnTwoHosts", Symptom::from_id)?),
+            false => None,
+        };
         let wanted = match self.peek().is_some_and(|line| line.starts_with("wanted ")) {
             true => Some(self.read_field("wanted", "a property", Property::from_id)?),
             false => None,
@@ -257,6 +261,7 @@ impl<'a> Reader<'a> {
             lines,
             setup,
             route,
+            symptom,
             replay,
             origin: super::Origin::Recorded,
         })

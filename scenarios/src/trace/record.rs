@@ -208,6 +208,7 @@ impl Trace {
             lines: Vec::new(),
             setup: case.setup.clone(),
             route: case.route.clone(),
+            symptom: if let Verdict::Violated(violation) = verdict { Some(violation.symptom) } else { None },
             replay: if needs_seed(verdict) { Replay::BySeed } else { Replay::ByActions },
             origin: super::Origin::Recorded,
         }

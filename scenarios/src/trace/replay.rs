@@ -195,6 +195,8 @@ pub fn replay_file_strictly(
     // Compare the head, which summarises the body.
     let mut written = Trace::head(case, &replayed.verdict, replayed.digest, replayed.actions);
     written.story.clone_from(&file.head().story);
+    // Up to 0.6.0, a trace had no such line.
+    written.symptom.take_if(|_| file.head().symptom.is_none());
     comparison.next = 0;
     comparison.old.extend(file.head_lines()?);
     comparison.new.extend(Head(&written).to_string().lines().map(str::to_owned));

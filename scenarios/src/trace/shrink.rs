@@ -33,7 +33,7 @@ mod lvm;
 mod races;
 mod walk;
 
-use crate::generate::shrink::shrink_scenario;
+use crate::generate::shrink::{REAL_IS_SLOWER, SETUP_ACTIONS, shrink_scenario};
 use crate::trace::cause::{Changed, Flaw};
 use crate::trace::record::record;
 use crate::trace::replay::{replay, replay_and_record};
@@ -92,21 +92,37 @@ pub enum NotShrinkable {
 ///
 /// If the trace states no violation, or if its replay has another result.
 pub fn shrink(trace: &Trace, go_on: &mut dyn FnMut() -> bool) -> Result<Shrunk, NotShrinkable> {
-    if races::may_be_race(trace) { races::shrink(trace, go_on) } else { shrink_events(trace, go_on) }
+    shrink_within(trace, u64::MAX, go_on)
+}
+
+/// The default limit of the commands for [`shrink_within`]. One core needs about a minute for it.
+pub const SHRINK_ACTIONS: u64 = 25_000_000;
+
+/// Like [`shrink`], but also stops when its candidates add up to so many `actions`. Unlike a time limit, that gives the
+/// same trace on every computer.
+///
+/// # Errors
+///
+/// As for [`shrink`].
+pub fn shrink_within(trace: &Trace, actions: u64, go_on: &mut dyn FnMut() -> bool) -> Result<Shrunk, NotShrinkable> {
+    let mut left = if trace.scenario.external.is_some() { actions / REAL_IS_SLOWER } else { actions };
+    let go_on = &mut |cost| {
+        left = left.saturating_sub(cost);
+        left > 0 && go_on()
+    };
+    if races::may_be_race(trace) { races::shrink(trace, go_on) } else { shrink_keeping(trace, &[], u64::MAX, go_on) }
 }
 
 /// Shrinks a trace without a search for another run.
 pub(crate) fn shrink_events(trace: &Trace, go_on: &mut dyn FnMut() -> bool) -> Result<Shrunk, NotShrinkable> {
-    shrink_keeping(trace, &[], u64::MAX, go_on)
+    shrink_keeping(trace, &[], u64::MAX, &mut |_| go_on())
 }
 
+/// Returns whether the search may spend so many more actions. A part of it that has its own fixed limit passes zero.
+type MaySpend<'a> = &'a mut dyn FnMut(u64) -> bool;
+
 /// Shrinks a trace to one that still needs each of these flaws. Gives up if that is not short after so many `actions`.
-fn shrink_keeping(
-    trace: &Trace,
-    flaws: &[Flaw],
-    actions: u64,
-    go_on: &mut dyn FnMut() -> bool,
-) -> Result<Shrunk, NotShrinkable> {
+fn shrink_keeping(trace: &Trace, flaws: &[Flaw], actions: u64, go_on: MaySpend<'_>) -> Result<Shrunk, NotShrinkable> {
     if trace.verdict == Claim::Holds {
         return Err(NotShrinkable::Holds);
     }
@@ -135,7 +151,7 @@ fn shrink_keeping(
 }
 
 /// Shrinks the scenario of a trace whose actions alone do not show its violation.
-fn shrink_by_seed(trace: &Trace, go_on: &mut dyn FnMut() -> bool) -> Result<Shrunk, NotShrinkable> {
+fn shrink_by_seed(trace: &Trace, go_on: MaySpend<'_>) -> Result<Shrunk, NotShrinkable> {
     let case = trace.case();
     let (before, written) = replay_and_record(trace, &case, &mut ());
     if !before.agrees_with(trace) {
@@ -143,7 +159,7 @@ fn shrink_by_seed(trace: &Trace, go_on: &mut dyn FnMut() -> bool) -> Result<Shru
     }
     let (go_on, stopped) = (RefCell::new(go_on), Cell::new(false));
     let small = shrink_scenario(&case, &|| {
-        stopped.set(stopped.get() || !go_on.borrow_mut()());
+        stopped.set(stopped.get() || !go_on.borrow_mut()(0));
         !stopped.get()
     });
     let tried = small.as_ref().map_or(0, |small| small.tried);
@@ -239,13 +255,12 @@ struct Search<'a> {
     tried: u64,
     /// Whether `go_on` has returned false.
     stopped: bool,
-    /// Returns whether the caller lets the search try another candidate.
-    go_on: &'a mut dyn FnMut() -> bool,
+    go_on: MaySpend<'a>,
 }
 
 impl<'a> Search<'a> {
     /// Begins a search with the original run as the best one, and notes where its violation was found.
-    fn new(case: &'a Case<'a>, walked: ShrinkAttempt, go_on: &'a mut dyn FnMut() -> bool) -> Search<'a> {
+    fn new(case: &'a Case<'a>, walked: ShrinkAttempt, go_on: MaySpend<'a>) -> Search<'a> {
         let io_timeouts = case.setup.hosts.iter().flat_map(|host| &host.memberships).map(|member| member.io_timeout);
         // The same pause before the rest as in the simulator. It covers the next renewals of all hosts. If no host
         // joins a lockspace, sanlock's default io_timeout of 10 s counts.
@@ -347,7 +362,7 @@ impl<'a> Search<'a> {
     fn may_continue(&mut self) -> bool {
         self.actions_left = self.actions_left.saturating_sub(self.best.size.actions);
         let gives_up = self.actions_left == 0 && self.best.size.actions > races::SHORT;
-        self.stopped = self.stopped || gives_up || !(self.go_on)();
+        self.stopped = self.stopped || gives_up || !(self.go_on)(SETUP_ACTIONS + self.best.size.actions);
         self.tried += u64::from(!self.stopped);
         !self.stopped
     }
@@ -789,7 +804,7 @@ pub fn is_minimal(trace: &Trace) -> bool {
     let case = trace.case();
     let lines = trace.binding().collect::<Vec<_>>();
     let walked = along_lines(&lines, &case);
-    let mut always = || true;
+    let mut always = |_| true;
     let search = Search::new(&case, walked, &mut always);
     let choices = (0..lines.len()).filter(|index| matches!(lines[*index], Line::Choice { .. }));
     choices.into_iter().all(|index| {

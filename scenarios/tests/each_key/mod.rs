@@ -7,7 +7,7 @@
 mod changes;
 mod observed;
 
-use crate::depth::{is_deep, sample};
+use crate::depth::{is_deep, sample, width};
 use changes::{changed, tables, value, with_table};
 use observed::Observer;
 use scenarios::language::{FAULT, Kind, Missing, Role, SECTIONS};
@@ -139,7 +139,7 @@ fn wrong_rows(world: Option<&str>, catalogue: &[Scenario]) -> Vec<String> {
     let (mut own, mut others) = (files_of(&own, world), files_of(catalogue, world));
     assert!(!own.is_empty(), "expected a file with the world {world:?}");
     let (mut observer, mut wrong) = (Observer::default(), Vec::new());
-    for key in &keys_to_change(world) {
+    for key in keys_to_change(world).iter().step_by(width(6, 1)) {
         let mut evidence = Evidence::default();
         for index in by_fit(&mut own, key) {
             // A condition may be wrong in any file, so one effect does not end the test of a key that has one.

@@ -105,7 +105,7 @@ fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
         }
         (None, CampaignVerdict::Holds) => {
             "The scenario file states another number of states. If you have changed the file or the lease code on \
-             purpose, update that number as the next line says."
+             purpose, run .ci/renew in the clone of leaselab."
         }
         (None, _) => "Do not rely on this search. The next line says why.",
     })

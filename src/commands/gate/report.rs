@@ -90,7 +90,7 @@ pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different]) -> String 
         let count = counted(different.len() as u64, "case");
         let _ = writeln!(text, "In {count}, leaselab does not do what a recording says. The first is: {first}");
     }
-    text + &allowed_harm(checked)
+    text + stale::of_catalogue(checked, different) + &allowed_harm(checked)
 }
 
 /// Says what to do about the `wrong` verdicts, of which `worst` is described above this paragraph.
@@ -112,6 +112,8 @@ fn first_step(worst: &GateCheck<'_>) -> &'static str {
     let judged = &worst.judged;
     if worst.is_stale() {
         "Let leaselab search for another run that shows the known problem."
+    } else if worst.has_stale_count() {
+        "Check that your change was meant to alter the states of this world."
     } else if judged.has_own_failure() || judged.unrepeatable.is_some() && judged.sanlock.is_none() {
         "This is a bug of leaselab. Please report it, with the command after \"Again:\"."
     } else if !worst.warnings.is_empty() && judged.property.is_some() {

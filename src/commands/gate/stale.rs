@@ -3,19 +3,18 @@
 
 use crate::harness::gate::checked::GateCheck;
 use crate::harness::origin::is_own;
+use crate::harness::renewal::SEEDS;
 use crate::selection::word;
 use lease_core::printable::shown;
 use reports::account::rule;
 use reports::results::{CampaignVerdict, WitnessAdvice};
-use scenarios::SEARCHED;
+use scenarios::conversations::Different;
+use scenarios::{ProfileName, SEARCHED};
 use std::collections::BTreeSet;
 use text::number::counted;
 
-/// How many seeds a renewal searches. With only those that the gate has searched in vain, it would drop the violation
-/// from the file.
-const RENEWAL_SEEDS: u64 = 10 * SEARCHED.end;
-/// How many scenarios the command of a green gate names. For more, it renews the whole catalogue.
-const NAMED_MAX: usize = 4;
+/// Renews the catalogue, and every other baseline of leaselab itself.
+const RENEW: &str = "If the change to leaselab is intended, renew its baselines in the clone:\n  .ci/renew\n";
 
 impl GateCheck<'_> {
     /// Returns the word for a witness. Users know it only as a seed in their file.
@@ -53,7 +52,7 @@ pub(super) fn failure(check: &GateCheck<'_>) -> Option<String> {
     ))
 }
 
-/// Returns the command that renews all stale ones of the `wrong` verdicts. Empty: there are none.
+/// Returns the command that renews the user's files among the `wrong` verdicts. Empty: there are none.
 pub(super) fn renewal(wrong: &[&GateCheck<'_>]) -> String {
     let words = words(wrong.iter().copied()).join(" ");
     if words.is_empty() {
@@ -61,21 +60,30 @@ pub(super) fn renewal(wrong: &[&GateCheck<'_>]) -> String {
     }
     format!(
         "This command writes new runs for the known problems into the files. If it removes a problem, then that is \
-         fixed, or no longer noticed:\n  leaselab expect {words} --seeds 0..{RENEWAL_SEEDS}\n"
+         fixed, or no longer noticed:\n  leaselab expect {words} --seeds {SEEDS:?}\n"
     )
+}
+
+/// Returns the command that renews leaselab's own baselines. Empty if none is stale, or if a renewal would be refused.
+pub(super) fn of_catalogue(checked: &[GateCheck<'_>], different: &[Different]) -> &'static str {
+    let is_stale = |check: &GateCheck<'_>| (check.is_stale() || check.has_stale_count()) && !is_own(check.scenario);
+    let has_failure =
+        checked.iter().any(GateCheck::ends_fast_gate) || different.iter().any(|it| it.profile != ProfileName::Hardened);
+    if !has_failure && (checked.iter().any(is_stale) || !different.is_empty()) { RENEW } else { "" }
 }
 
 /// Says, for a green gate, that other seeds have stood in for stale witnesses. Empty: none is stale.
 pub(super) fn replaced(checked: &[GateCheck<'_>]) -> String {
-    let words = words(checked.iter());
-    if words.is_empty() {
+    let stale =
+        checked.iter().filter(|check| check.is_stale()).map(|check| &check.scenario.file).collect::<BTreeSet<_>>();
+    if stale.is_empty() {
         return String::new();
     }
-    let is_short = words.len() <= NAMED_MAX || checked.iter().any(|check| is_own(check.scenario));
+    let (count, words) = (counted(stale.len() as u64, "scenario"), words(checked.iter()).join(" "));
+    let own = if words.is_empty() { words } else { format!(" To update that:\n  leaselab expect {words} --renew") };
     format!(
-        "In {}, a known problem now shows in another run than the file names. To update that:\n  leaselab expect {}\n",
-        counted(words.len() as u64, "scenario"),
-        if is_short { words.join(" ") } else { crate::answers::CATALOGUE.to_owned() }
+        "In {count}, a known problem now shows in another run than the file names.{own}\n{}",
+        of_catalogue(checked, &[])
     )
 }
 
@@ -87,13 +95,30 @@ pub(super) fn pinned(check: &GateCheck<'_>) -> String {
     }
     format!(
         "The runs listed under `pinned` may no longer get that far. To see whether other runs do:\n  \
-         leaselab simulate {} --profile {} --seeds 0..{RENEWAL_SEEDS}\n",
+         leaselab simulate {} --profile {} --seeds {SEEDS:?}\n",
         check.invocation.words(check.scenario),
         check.profile
     )
 }
 
 fn words<'a>(checked: impl Iterator<Item = &'a GateCheck<'a>>) -> Vec<String> {
-    let stale = checked.filter(|check| check.is_stale()).map(|check| word(check.scenario));
+    let stale = checked.filter(|check| check.is_stale() && is_own(check.scenario)).map(|check| word(check.scenario));
     stale.collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// `.ci/run` searches the output of the gate for this command.
+    #[test]
+    fn a_renewal_is_advised_for_the_replies_of_hardened_alone() {
+        let under = |profile| {
+            let [place, title, command, expected, found] = Default::default();
+            Different { place, title, command, profile, expected, found }
+        };
+        assert!(of_catalogue(&[], &[under(ProfileName::Hardened)]).contains(".ci/renew"));
+        assert_eq!(of_catalogue(&[], &ProfileName::ENGINES.map(under)), "");
+        assert_eq!(of_catalogue(&[], &[]), "");
+    }
 }

@@ -1,4 +1,5 @@
 //! `replay --expect` and `replay --profile`: use a trace as a regression test, for the engine that the user chooses.
+//! A plain `replay` falls back to this if its trace no longer fits the engine.
 
 use super::Arguments;
 use crate::described;
@@ -10,7 +11,7 @@ use crate::screen::Screen;
 use crate::traces;
 use real::Sanlock;
 use reports::account::{Account, Severity};
-use scenarios::{Claim, EngineUnderTest, ProfileName, Replay};
+use scenarios::{Claim, EngineUnderTest, Origin, ProfileName, Replay, Replayed, Trace};
 
 /// The result that the user expects.
 #[derive(clap::ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
@@ -26,15 +27,41 @@ pub(super) enum Expect {
 /// cannot be judged.
 pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Screen) -> Result<u8, Misuse> {
     let trace = traces::read_as_recorded(&arguments.trace, real)?;
-    let engine_to_test = traces::engine_under_test(&arguments.trace, &trace, real, arguments.profile)?;
+    let engine = traces::engine_under_test(&arguments.trace, &trace, real, arguments.profile)?;
     interrupt::listen();
-    let (mut run, warnings) = retest::run(&trace, &engine_to_test, &interrupt::Interrupts);
+    print(&trace, &engine, retest::run(&trace, &engine, &interrupt::Interrupts), arguments, screen)
+}
+
+/// Does the same after a plain replay has missed the verdict of its trace. `None`: the result of that replay stands.
+pub(super) fn after_replay(
+    trace: &Trace,
+    replayed: &Replayed,
+    arguments: &Arguments,
+    screen: &mut Screen,
+) -> Result<Option<u8>, Misuse> {
+    interrupt::listen();
+    let (run, warnings) = retest::run(trace, &EngineUnderTest::Recorded, &interrupt::Interrupts);
+    // Without a symptom, a search may have found another bug. That does not outweigh a replay in which every action fit.
+    let has_fit = trace.way_of_replay() == Replay::ByActions && replayed.skipped == 0 && replayed.by_itself == 0;
+    if has_fit && run.origin() == Origin::Searched && trace.symptom().is_none() && trace.scenario.check.is_none() {
+        return Ok(None);
+    }
+    print(trace, &EngineUnderTest::Recorded, (run, warnings), arguments, screen).map(Some)
+}
+
+fn print(
+    trace: &Trace,
+    engine_to_test: &EngineUnderTest,
+    (mut run, warnings): (Trace, Vec<String>),
+    arguments: &Arguments,
+    screen: &mut Screen,
+) -> Result<u8, Misuse> {
     let holds = run.verdict == Claim::Holds;
     if holds && interrupt::interrupted() {
         return screen.prose("Not decided: the replay was interrupted.\n").map(|()| 3);
     }
     if holds && trace.way_of_replay() == Replay::Impossible {
-        return super::not_judged(&trace, screen);
+        return super::not_judged(trace, screen);
     }
 
     let mut is_own_failure = false;
@@ -53,7 +80,7 @@ pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Sc
         refresh_story(&mut run);
         let account = Account::of_run(&run, &interrupt::may_go_on).map_err(Misuse::new)?;
         described::print(&account, &engine, &run.story, arguments.detail, screen)?;
-        screen.prose(&traces::note_about_seed(&trace, run.digest))?;
+        screen.prose(&traces::note_about_seed(trace, run.digest))?;
         screen.prose(&(account.ballot_line() + &account.faults_line()))?;
         is_own_failure = account.verdict.is_own_failure();
     }

@@ -180,9 +180,25 @@ impl Answer {
         self.judged.property.as_deref().and_then(Property::from_id).is_some_and(|broken| broken != Property::Exclusion)
     }
 
+    /// Returns the warnings about a user's world.
+    pub(crate) fn warnings(&self, world: &Scenario) -> impl Iterator<Item = String> {
+        self.untested_owners(world).map(str::to_owned).into_iter().chain(self.stale_count(world))
+    }
+
+    fn stale_count(&self, world: &Scenario) -> Option<String> {
+        let searched = self.judged.searched.as_ref().filter(|_| self.ruling == Ruling::Holds)?;
+        let found = searched.unique_states;
+        let expected = searched.expected_states.filter(|expected| *expected != found)?;
+        Some(format!(
+            "Warning: expected {expected} unique states, found {found}. The file or leaselab has changed. To update \
+             the count: leaselab expect {}",
+            crate::selection::word(world)
+        ))
+    }
+
     /// Returns a warning if a user's world has passed by a lesser violation that it expects. Such a world may be endless
     /// behind that violation, so only the user can ask for more.
-    pub(crate) fn untested_owners(&self, world: &Scenario) -> Option<&'static str> {
+    fn untested_owners(&self, world: &Scenario) -> Option<&'static str> {
         let may_hide_them = self.has_lesser_violation() && self.proof.rules.contains(&Property::Exclusion.id());
         (may_hide_them && world.check.is_some() && is_own(world) && self.judged.standing == Expectation::Expected).then_some(
             "Warning: the search has ended at the expected violation. To search on for two owners, give `leaselab check` \
@@ -383,7 +399,8 @@ fn search_space<S: Whole>(
     let complete_up_to_steps = outcome.deepest.filter(|_| !outcome.is_complete() && breach.is_none());
     let searched = Searched {
         complete: outcome.is_complete() && erased.is_none(),
-        expected_states: subject.expected_states(search_options),
+        // An upgrade may change the count, and must not break a user's file. So that count is no evidence.
+        expected_states: subject.expected_states(search_options).filter(|_| !is_own(scenario)),
         stuck_states: stuck.as_ref().and_then(StuckStates::total),
         ..counts(&*space, &visited, subject, case, seconds)
     };
@@ -410,6 +427,9 @@ fn search_space<S: Whole>(
     let contradiction = second.as_ref().and_then(|second| difference(second, outcome.unique));
     let gaps = Gaps::of(scenario, None);
     let (mut judged, ruling) = search.judge_with(&gaps, complete_up_to_steps, contradiction.as_deref());
+    if let Some(searched) = &mut judged.searched {
+        searched.expected_states = subject.expected_states(search_options);
+    }
     // A search ends at its first violation, so it does not show then which faults can happen.
     if judged.property.is_none() {
         judged.not_exercised = missing_faults;
@@ -695,9 +715,11 @@ mod tests {
 
     #[test]
     fn another_verdict_or_number_of_states_is_a_difference() {
-        assert_eq!(difference_in("check-ballots-2", 28_868), None);
-        let more = difference_in("check-ballots-2", 156_917).unwrap();
-        assert!(more.contains("28868 states") && more.contains("156917 states"), "{more}");
-        assert!(difference_in("check-broken-early-takeover", 28_868).unwrap().contains("leaselab: violated"));
+        let plan = Scenario::named("check-ballots-2").unwrap().check.unwrap();
+        let states = plan.unique(ProfileName::Hardened).unwrap();
+        assert_eq!(difference_in("check-ballots-2", states), None);
+        let fewer = difference_in("check-ballots-2", 7).unwrap();
+        assert!(fewer.contains(&format!(" {states} states")) && fewer.contains(" 7 states"), "{fewer}");
+        assert!(difference_in("check-broken-early-takeover", states).unwrap().contains("leaselab: violated"));
     }
 }

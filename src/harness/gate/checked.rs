@@ -113,7 +113,7 @@ impl<'a> GateCheck<'a> {
             && let Some(facts) = &mut self.facts
         {
             let most = if is_own(self.scenario) { SEARCH } else { SEEDS_OF_CATALOGUE };
-            let seeds = (0..most, gate.depth.actions_of_search());
+            let seeds = (gate.seeds(most), gate.depth.actions_of_search());
             self.searched_on = worse::search(subject, facts, seeds, &options, Budget::start(None), supervisor);
             self.judged = facts.judge();
         }
@@ -149,8 +149,11 @@ impl<'a> GateCheck<'a> {
 
     /// Whether `--fail-fast` stops here. A bug that makes a witness or a count of states stale may break a rule later.
     pub(crate) fn ends_fast_gate(&self) -> bool {
-        let has_stale_count = self.answer.as_ref().is_some_and(|answer| answer.ruling == Ruling::StaleCount);
-        self.is_wrong() && !self.is_stale() && !has_stale_count
+        self.is_wrong() && !self.is_stale() && !self.has_stale_count()
+    }
+
+    pub(crate) fn has_stale_count(&self) -> bool {
+        self.answer.as_ref().is_some_and(|answer| answer.ruling == Ruling::StaleCount)
     }
 }
 

@@ -31,16 +31,19 @@ use scenarios::sequences::{self, Search};
 use scenarios::{Case, Policy, ProfileName, Scenario, map_in_parallel};
 use std::collections::BTreeMap;
 use std::mem::discriminant;
+use std::ops::Range;
 
 /// A bug in the engine may enlarge a state space. The search stops when the space has this many times the expected
 /// states.
-const GROWTH_MAX: u64 = 4;
+pub(crate) const GROWTH_MAX: u64 = 4;
 /// The memory for a search, in bytes.
-const WORLDS_MEMORY: u64 = 2 << 30;
+pub(crate) const WORLDS_MEMORY: u64 = 2 << 30;
 
 #[derive(Clone, Copy)]
 pub(crate) struct GateOptions {
     pub(crate) depth: Depth,
+    /// The start and the end of [`GateOptions::seeds`]. A range is not `Copy`.
+    pub(crate) seeds: Option<(u64, u64)>,
     /// The number of threads.
     pub(crate) jobs: usize,
     /// Whether all checks are skipped, to see that the canary notices that.
@@ -53,7 +56,16 @@ pub(crate) struct GateOptions {
 
 impl GateOptions {
     pub(crate) fn new(depth: Depth, jobs: usize) -> GateOptions {
-        GateOptions { depth, jobs, blind: false, fail_fast: false, mutant: None }
+        GateOptions { depth, seeds: None, jobs, blind: false, fail_fast: false, mutant: None }
+    }
+
+    pub(crate) fn with_seeds(self, seeds: Option<Range<u64>>) -> GateOptions {
+        GateOptions { seeds: seeds.map(|seeds| (seeds.start, seeds.end)), ..self }
+    }
+
+    /// Returns the seeds that the user has chosen, or else the first `usual` ones.
+    pub(crate) fn seeds(self, usual: u64) -> Range<u64> {
+        self.seeds.map_or(0..usual, |(start, end)| start..end)
     }
 
     /// Returns the options for a campaign over these seeds under a profile, with the gate's threads, deliberate bug and
@@ -111,7 +123,7 @@ impl<'a> Findings<'a> {
             lines.push(format!("{} ({profile}) was not model-checked: {why}.\n", shown(scenario)));
         }
         for check in &self.checked {
-            if let Some(warning) = check.answer.as_ref().and_then(|answer| answer.untested_owners(check.scenario)) {
+            for warning in check.answer.iter().flat_map(|answer| answer.warnings(check.scenario)) {
                 lines.push(format!("{}: {warning}\n", shown(&check.scenario.name)));
             }
             if let Some(derived) = check.answer.as_ref().and_then(|answer| answer.proof.derived.as_ref()) {
@@ -371,12 +383,13 @@ impl<'a, 'b> Gate<'a, 'b> {
     /// Runs the first and the pinned seeds of a scenario that must hold, and remembers what a seed costs. A violation
     /// becomes a verdict at once. Otherwise the campaign is kept for [`Gate::run_more_seeds`].
     fn run_first_seeds(&mut self, subject: Subject<'a>) {
-        // A growing campaign ignores the seeds of its options.
-        let options = self.options.campaign(Seeds::Usual(0..0), subject.profile);
+        let first = self.options.depth.first_seeds(subject);
+        let seeds = self.options.seeds(first);
+        let options = self.options.campaign(Seeds::Usual(seeds.clone()), subject.profile);
         let policy = if subject.scenario.external.is_some() { Policy::BuildMayHaveFixedIt } else { Policy::AsWritten };
         let mut campaign = GrowingCampaign::new(subject, CampaignOptions { policy, ..options });
         campaign.check_witnesses(self.supervisor);
-        campaign.grow_to(self.options.depth.first_seeds(subject), self.supervisor);
+        campaign.grow_to(seeds.end.min(seeds.start.saturating_add(first)), self.supervisor);
         self.actions.insert(key(subject), campaign.mean_actions());
         campaign.run_early(&subject.scenario.pinned, self.supervisor);
         if campaign.has_violation() {
@@ -390,17 +403,17 @@ impl<'a, 'b> Gate<'a, 'b> {
     /// have already shown a violation.
     fn run_more_seeds(&mut self, subject: Subject<'a>) {
         let Some(mut campaign) = self.begun.remove(&key(subject)) else { return };
-        let mut seeds = self.options.depth.seeds(subject, self.actions[&key(subject)]);
+        let mut seeds = self.options.seeds(self.options.depth.seeds(subject, self.actions[&key(subject)])).end;
         campaign.grow_to(seeds, self.supervisor);
         // If a fault or an event has not happened yet, more seeds may show it.
-        let most = if subject.scenario.external.is_some() { 2 * seeds } else { SEARCH };
+        let most = if subject.scenario.external.is_some() { 2 * seeds } else { self.options.seeds(SEARCH).end };
         while seeds < most && !campaign.result(self.supervisor).result.not_exercised.is_empty() {
             seeds = (seeds + seeds.div_ceil(4)).min(most);
             campaign.grow_to(seeds, self.supervisor);
         }
         let mut checked = GateCheck::of_campaign(subject, campaign.result(self.supervisor));
         if !checked.is_wrong() {
-            let moved = moments::try_all(subject, seeds, self.moved, self.options, self.supervisor);
+            let moved = moments::try_all(subject, self.options.seeds(seeds), self.moved, self.options, self.supervisor);
             self.findings.further_runs += moved.runs;
             checked = moved.wrong.into_iter().next().unwrap_or(checked);
         }
@@ -518,11 +531,13 @@ impl<'a, 'b> Gate<'a, 'b> {
         let order = if checker == CheckerChoice::Stateright { Order::BreadthFirst } else { own.order };
         let tested_states = self.options.depth.probed_states();
         let repeated_states = if self.options.depth == Depth::Deep { Depth::Deep.states_max() } else { 0 };
-        let answer = self.search(
-            subject,
-            states_max,
-            &check::SearchOptions { checker, order, tested_states, repeated_states, ..own },
-        )?;
+        let options = check::SearchOptions { checker, order, tested_states, repeated_states, ..own };
+        let mut answer = self.search(subject, states_max, &options)?;
+        // The count in a user's file may be stale, so it must not decide the verdict.
+        if answer.stopped == Some(Stop::States) && plan.states.is_none() && is_own(subject.scenario) {
+            answer =
+                self.search(subject, None, &check::SearchOptions { checker: CheckerChoice::Fitting, ..options })?;
+        }
         // A deliberate bug turns off the reductions that shrink a state space, so a search may reach its limit although
         // nothing is wrong.
         if self.options.mutant.is_none() || answer.judged.verdict != CampaignVerdict::Undecided {
@@ -568,7 +583,21 @@ mod tests {
     use crate::harness::supervisor::Unattended;
 
     fn world(name: &str) -> Scenario {
-        scenarios::worlds().into_iter().find(|world| world.name == name).expect("it is in the catalogue")
+        Scenario::named(name).expect("it is in the catalogue")
+    }
+
+    #[test]
+    fn a_stale_count_in_the_catalogue_is_red_and_does_not_end_a_fast_gate() {
+        let mut stale = world("check-host-ids-equal");
+        stale.check.as_mut().unwrap().unique.fill(Some(40_000));
+        let (selection, canary) =
+            (Selection::named(vec![stale, world("check-xleases")], Depth::Quick), canary::scenario());
+        let selection = Selection { has_settings: true, ..selection };
+        let options = GateOptions { fail_fast: true, ..GateOptions::new(Depth::Quick, 1) };
+        let findings = run(&selection, &canary, options, &Invocation::default(), &Unattended).unwrap();
+        let wrong = findings.checked.iter().find(|check| check.is_wrong()).expect("the gate is red");
+        assert!(wrong.has_stale_count() && wrong.judged.why.contains(".ci/renew"), "{}", wrong.judged.why);
+        assert_eq!(findings.checked.last().unwrap().scenario.name, "check-xleases");
     }
 
     #[test]

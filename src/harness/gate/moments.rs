@@ -9,6 +9,7 @@ use crate::harness::campaigns::{self, Seeds, Subject};
 use crate::harness::supervisor::{Supervisor, Update};
 use reports::results::Extent;
 use scenarios::{Case, Scenario, Settings, Study, Tested, map_in_parallel, moments, with_outage_delay};
+use std::ops::Range;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -29,12 +30,12 @@ impl MovedScenarios {
     }
 }
 
-/// Runs the first `seeds` again, each with its faults at another moment, up to the first unexpected
+/// Runs the `seeds` again, each with its faults at another moment, up to the first unexpected
 /// violation. Returns a verdict about one run if they do not pass. Does nothing unless the file is a user's, has limits,
 /// and fixes a moment.
 pub(crate) fn try_all<'a>(
     subject: Subject<'a>,
-    seeds: u64,
+    seeds: Range<u64>,
     kept: &'a MovedScenarios,
     gate: GateOptions,
     supervisor: &dyn Supervisor,
@@ -44,12 +45,13 @@ pub(crate) fn try_all<'a>(
         return Searched::default();
     }
     supervisor.update(Update::Step(format!("{subject}: other moments")));
-    let runs = if scenario.external.is_some() { seeds } else { seeds.max(MOMENTS_MIN) };
+    let least = if scenario.external.is_some() { 0 } else { MOMENTS_MIN };
+    let (first, end) = (seeds.start, seeds.end.max(seeds.start.saturating_add(least)));
     let delay_of = |seed| moments::delay_of_seed(scenario, seed);
     let options_of = |seed: u64| gate.campaign(Seeds::One(seed), profile);
     let is_found = AtomicBool::new(false);
     let may_begin = || supervisor.may_begin() && !is_found.load(Ordering::Relaxed);
-    let reports = map_in_parallel(0..runs, gate.jobs, &may_begin, |seed| {
+    let reports = map_in_parallel(first..end, gate.jobs, &may_begin, |seed| {
         let (moved, options) = (moments::delayed(scenario, delay_of(seed)), options_of(seed));
         let prepare = |case: &mut Case<'_>| options.prepare(case);
         let campaign = Subject { scenario: &moved, profile }.campaign(seed..seed + 1, &options, &prepare);
@@ -63,7 +65,7 @@ pub(crate) fn try_all<'a>(
     });
     let mut tested = Tested::default();
     reports.iter().for_each(|(_, of_run)| tested.merge(of_run));
-    let failed = reports.iter().position(|(has_failed, _)| *has_failed).map(|index| index as u64);
+    let failed = reports.iter().position(|(has_failed, _)| *has_failed).map(|index| first + index as u64);
     let Some(seed) = failed.or(tested.doubts(scenario).first().map(|(_, seed)| *seed)) else {
         return Searched { runs: reports.len() as u64, ..Searched::default() };
     };
@@ -79,5 +81,5 @@ pub(crate) fn try_all<'a>(
         judged.result = facts.judge();
     }
     let checked = GateCheck { outage_delay: Some(delay_of(seed)), ..GateCheck::of_campaign(subject, judged) };
-    Searched { runs: seed, wrong: vec![checked], ..Searched::default() }
+    Searched { runs: seed - first, wrong: vec![checked], ..Searched::default() }
 }

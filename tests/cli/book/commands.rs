@@ -1,8 +1,8 @@
 //! Runs the commands that the manual shows, and compares their output with the text.
 
-use super::{Page, files, leaselab, scratch};
+use super::{Page, RENEW, files, leaselab, renewal, scratch};
 use crate::documents::split_at_part;
-use crate::support::{SANLOCK, is_deep, output, root, unwrapped};
+use crate::support::{SANLOCK, cores, is_deep, is_renewal, output, root, unwrapped};
 use std::path::{Path, PathBuf};
 
 /// The pages that the quick tests follow. The deep ones follow all.
@@ -108,7 +108,7 @@ fn is_exception(arguments: &str) -> bool {
     let needs_sanlock = arguments.split(' ').any(|word| ["--sanlock", "confirm", "compare-daemon"].contains(&word));
     is_recorded(arguments)
         || arguments.contains(SANLOCK_5) && !root().join(SANLOCK_5).exists()
-        || needs_sanlock && !Path::new(SANLOCK).exists()
+        || needs_sanlock && (!Path::new(SANLOCK).exists() || is_renewal())
         || EXCEPTIONS.iter().any(|(start, _)| arguments.starts_with(start))
 }
 
@@ -120,7 +120,7 @@ fn is_complete(arguments: &str) -> bool {
 
 /// Runs each `$ leaselab` or `$ cargo run --` line. The output must have the lines below it, in their order. Lines that
 /// only make or read files, such as `$ sed`, are run, too.
-fn follow_console(folder: &Path, block: &str) {
+fn follow_console(page: &Page, folder: &Path, block: &str) {
     for entry in block.split("\n$ ") {
         let is_about_files =
             ["sed ", "mkdir ", "printf ", "grep ", "head ", "cp "].iter().any(|tool| entry.starts_with(tool));
@@ -135,33 +135,51 @@ fn follow_console(folder: &Path, block: &str) {
             continue;
         }
         let output = run(folder, arguments);
-        let mut lines = output.lines();
-        for quoted in quoted.lines().filter(|line| *line != "…") {
-            assert!(
-                lines.any(|line| is_quoted(line, quoted)),
-                "leaselab {arguments}: expected {quoted:?} in\n{output}"
-            );
+        let (mut lines, mut renewed, mut stale) = (output.lines(), vec![arguments.to_owned()], None);
+        for quoted in quoted.lines() {
+            let mut ahead = lines.clone();
+            if quoted == "…" || ahead.any(|line| is_quoted(line, quoted)) {
+                lines = ahead;
+                renewed.push(quoted.to_owned());
+                continue;
+            }
+            let message = format!("leaselab {arguments}: expected {quoted:?} in\n{output}");
+            renewed.push(lines.find_map(|line| renewal::with_numbers_of(line, quoted)).expect(&message));
+            stale.get_or_insert(message);
+        }
+        if let Some(message) = stale {
+            assert!(page.renew(entry.strip_suffix('\n').unwrap_or(entry), &renewed.join("\n")), "{message}{RENEW}");
         }
     }
 }
 
 /// Runs the commands in running text. In a table, the output must have the steps and properties that the row names.
-fn follow_prose(folder: &Path, prose: &str) {
+fn follow_prose(page: &Page, folder: &Path, prose: &str) {
     for code in prose.split('`').skip(1).step_by(2).map(unwrapped) {
         let Some(arguments) = code.strip_prefix("leaselab ") else { continue };
         if is_exception(arguments) || !is_complete(arguments) {
             check_options(arguments);
             continue;
         }
-        let output = unwrapped(&run(folder, arguments));
         let row = prose.lines().find(|line| line.starts_with('|') && line.contains(&format!("`{code}`")));
-        for pair in row.unwrap_or_default().split([' ', '.']).collect::<Vec<_>>().windows(2) {
+        let row = row.unwrap_or_default();
+        // A renewal needs only the commands whose numbers are quoted, and those that may write a file for them.
+        let may_write = arguments.split(' ').any(|word| [">", "-o", "--trace", "--json", "expect"].contains(&word));
+        if is_renewal() && !row.contains(" steps") && !may_write {
+            continue;
+        }
+        let output = unwrapped(&run(folder, arguments));
+        for pair in row.split([' ', '.']).collect::<Vec<_>>().windows(2) {
             let promise = match pair {
                 [count, "steps"] if count.parse::<u32>().is_ok() => format!(" {count} steps"),
                 [property, _] if property.starts_with("I-") => format!("{property} is violated"),
                 _ => continue,
             };
-            assert!(output.contains(&promise), "{code}: expected {promise:?} in\n{output}");
+            let renew = || {
+                let new = renewal::with_numbers_of(&output, &format!("…{promise}…"));
+                new.is_some_and(|new| page.renew(row, &row.replace(&promise, new.trim_matches('…'))))
+            };
+            assert!(output.contains(&promise) || renew(), "{code}: expected {promise:?} in\n{output}");
         }
     }
 }
@@ -195,16 +213,16 @@ fn follow(page: &Page) {
     let parts = text.split("```").collect::<Vec<_>>();
     for (index, part) in parts.iter().enumerate() {
         if index % 2 == 0 {
-            follow_prose(&folder, part);
+            follow_prose(page, &folder, part);
         } else if let Some(block) = part.strip_prefix("console") {
-            follow_console(&folder, block);
+            follow_console(page, &folder, block);
         } else if let Some(scenario) = part.strip_prefix("toml\n") {
             follow_toml(&folder, named_file(parts[index - 1]).as_deref(), scenario);
         } else if part.starts_with("sh\n") || part.starts_with("yaml\n") {
             let code =
                 part.lines().filter_map(|line| line.split(" #").next()).filter(|line| !line.starts_with("cargo "));
             for (_, arguments) in code.filter_map(|line| line.trim().split_once("leaselab ")) {
-                follow_prose(&folder, &format!("`leaselab {arguments}`"));
+                follow_prose(page, &folder, &format!("`leaselab {arguments}`"));
             }
         }
     }
@@ -212,14 +230,12 @@ fn follow(page: &Page) {
 
 #[test]
 fn the_commands_of_the_book_work() {
-    let is_followed = |page: &&Page| is_deep() || QUICK_PAGES.contains(&&*page.name);
+    let is_renewed = |page: &Page| is_renewal() && (page.text.contains("```console") || page.text.contains(" steps"));
+    let is_followed = |page: &&Page| is_deep() || is_renewed(page) || QUICK_PAGES.contains(&&*page.name);
     // All pages take minutes, so one run names each that fails.
-    let mut failed = Vec::new();
-    for page in Page::all().iter().filter(is_followed) {
-        if std::panic::catch_unwind(|| follow(page)).is_err() {
-            failed.push(page.name.clone());
-        }
-    }
+    let name_if_failed = |page: &Page| std::panic::catch_unwind(|| follow(page)).err().map(|_| page.name.clone());
+    let failed = scenarios::map_in_parallel(Page::all().iter().filter(is_followed), cores(), &|| true, name_if_failed);
+    let failed = failed.into_iter().flatten().collect::<Vec<_>>();
     assert!(failed.is_empty(), "the commands of {failed:?} do not work");
 }
 
@@ -240,11 +256,15 @@ fn each_exception_is_needed() {
 #[test]
 #[should_panic(expected = "--sede 0 failed")]
 fn a_changed_command_is_noticed() {
-    follow_prose(root(), "Run `leaselab simulate daemon-crash --sede 0`.");
+    follow_prose(&Page::made_up(""), root(), "Run `leaselab simulate daemon-crash --sede 0`.");
 }
 
 #[test]
 #[should_panic(expected = "expected \"No rule was broken in 3 runs.\"")]
 fn changed_output_is_noticed() {
-    follow_console(root(), "\n$ leaselab simulate daemon-crash --seeds 0..2\nNo rule was broken in 3 runs.\n");
+    follow_console(
+        &Page::made_up(""),
+        root(),
+        "\n$ leaselab simulate daemon-crash --seeds 0..2\nNo rule was broken in 3 runs.\n",
+    );
 }

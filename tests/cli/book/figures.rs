@@ -1,9 +1,10 @@
 //! Compares the counts in the manual with the catalogue.
 
-use super::{Page, leaselab, scratch};
+use super::{Page, RENEW, leaselab, scratch};
 use crate::support::root;
 use serde_json::Value;
 use std::sync::LazyLock;
+use text::number::grouped;
 
 static CATALOGUE: LazyLock<Value> =
     LazyLock::new(|| serde_json::from_str(&leaselab(root(), "list --json")).expect("it is JSON"));
@@ -29,6 +30,7 @@ fn check_counts(page: &Page) {
     for paragraph in page.text.split("\n\n") {
         let words = paragraph.split(|char: char| char.is_whitespace() || "`[]()*".contains(char));
         let words = words.map(|word| word.trim_end_matches(['.', ',', ':', ';'])).collect::<Vec<_>>();
+        let mut renewed = paragraph.to_owned();
         for (count, noun) in words.windows(2).filter_map(|pair| Some((number(pair[0])?, pair[1]))) {
             let expected = match noun {
                 "scenarios" | "worlds" | "properties" | "behaviours" | "mutants" | "faults" => {
@@ -43,7 +45,17 @@ fn check_counts(page: &Page) {
                 }
                 _ => continue,
             };
-            assert!(expected.contains(&count), "{}: found {count} {noun}, expected {expected:?}", page.name);
+            if expected.contains(&count) {
+                continue;
+            }
+            let message = format!("{}: found {count} {noun}, expected {expected:?}. {RENEW}", page.name);
+            // With several candidates, only the author knows which is meant.
+            let new = *expected.first().filter(|new| expected.iter().all(|other| other == *new)).expect(&message);
+            let old = renewed.clone();
+            for (count, new) in [(grouped(count), grouped(new)), (count.to_string(), new.to_string())] {
+                renewed = renewed.replace(&format!("{count} {noun}"), &format!("{new} {noun}"));
+            }
+            assert!(page.renew(&old, &renewed), "{message}");
         }
     }
 }
@@ -53,9 +65,12 @@ fn counts_are_those_of_the_catalogue() {
     // The specification and the recorded data describe sanlock, not the catalogue.
     let is_about_sanlock = |page: &Page| page.name.starts_with("docs/spec") || page.name.starts_with("tests/data");
     Page::all().iter().filter(|page| !is_about_sanlock(page)).for_each(check_counts);
-    for row in Page::read("docs/reference/performance.md").table("Large worlds") {
+    let page = Page::read("docs/reference/performance.md");
+    for row in page.table("Large worlds") {
         let name = row[0].split(' ').next().unwrap_or_default();
-        assert_eq!(number(row[1]), states(name), "docs/reference/performance.md: states of {name}");
+        let [old, new] =
+            [row[1], &grouped(states(name).expect(name))].map(|states| format!("| {} | {states} |", row[0]));
+        assert!(old == new || page.renew(&old, &new), "{}: expected {new}. {RENEW}", page.name);
     }
 }
 
@@ -79,5 +94,5 @@ fn the_readme_quotes_current_rates_and_the_weakest() {
 #[test]
 #[should_panic(expected = "found 5 states")]
 fn a_changed_figure_is_noticed() {
-    check_counts(&Page { name: "changed".to_owned(), text: "`check-ballots-2` has 5 states.".to_owned() });
+    check_counts(&Page::made_up("`check-ballots-2` has 5 states."));
 }

@@ -1,11 +1,12 @@
 //! Runs the rows of tables that name a scenario or a world.
 
 use super::commands::run;
-use super::{Page, leaselab, scratch};
-use crate::support::{root, sample, unwrapped};
+use super::{Page, RENEW, scratch};
+use crate::support::{is_deep, is_renewal, json, root, sample, unwrapped};
 use reports::{findings, weak_points};
 use scenarios::Scenario;
 use std::collections::BTreeSet;
+use text::number::grouped;
 
 fn check(arguments: &str, promise: &str) {
     let output = run(root(), arguments);
@@ -97,23 +98,24 @@ pub(crate) fn check_machines() {
     }
 }
 
-/// Repeats the searches with a reduction off. Those of a million states or more take too long.
-pub(crate) fn check_reductions() {
-    let folder = scratch("reductions");
-    for row in Page::read("docs/reference/performance.md").table("Reductions") {
-        let world = leaselab(&folder, &format!("scenario show {}", row[0]));
+/// Searches of a million states or more take too long even for the deep test.
+#[test]
+fn the_state_counts_without_a_reduction_are_current() {
+    let (folder, page) = (scratch("reductions"), Page::read("docs/reference/performance.md"));
+    let most = if is_deep() || is_renewal() { 1_000_000 } else { 10_000 };
+    for row in page.table("Reductions") {
+        let world = Scenario::named(row[0]).expect("it is in the catalogue").text;
         let lines = world.lines().filter(|line| !line.starts_with("without =") && !line.starts_with("unique ="));
         std::fs::write(folder.join("world.toml"), lines.collect::<Vec<_>>().join("\n")).expect("it can be written");
+        let mut found = row.iter().map(ToString::to_string).collect::<Vec<_>>();
         let options = ["", "--without completion", "--without partial_order", "--without memory"];
-        for (states, option) in row[1..].iter().zip(options) {
-            if states.replace(',', "").parse::<u64>().is_ok_and(|states| states < 1_000_000) {
-                let output = run(&folder, &format!("check world.toml {option}"));
-                assert!(
-                    output.contains(&format!(" {states} states")),
-                    "{} {option}: expected {states} in\n{output}",
-                    row[0]
-                );
+        for (states, option) in found[1..].iter_mut().zip(options) {
+            if states.replace(',', "").parse::<u64>().is_ok_and(|states| states < most) {
+                crate::support::run(&folder, &format!("check world.toml --bfs --json out.json {option}"), 0);
+                *states = grouped(json(&folder.join("out.json"))["results"][0]["unique_states"].as_u64().unwrap());
             }
         }
+        let [old, new] = [row.join(" | "), found.join(" | ")].map(|cells| format!("| {cells} |").replace("  ", " "));
+        assert!(old == new || page.renew(&old, &new), "{}: expected {new}. {RENEW}", page.name);
     }
 }

@@ -9,6 +9,7 @@ mod sharing;
 use super::host::Position;
 use super::sizes::HOSTS;
 use super::{BLOCKS, Ballots, Kind, Move, PARTS, REFEREE, Scratch, Stepped};
+use crate::checker::assert_count;
 use crate::checker::plan::{BallotPlan, Reductions};
 use crate::checker::search::{Options, Order, Outcome, explore, stuck};
 use crate::checker::{Finding, Space};
@@ -16,6 +17,7 @@ use crate::history::Property;
 use crate::limits::Limits;
 use crate::setup::Setup;
 use crate::world::World;
+use expect_test::expect;
 use lease_core::format::{HostBlock, Sector};
 use lease_core::numbers::{Lver, Mbal};
 use lease_core::profile::Profile;
@@ -49,7 +51,7 @@ fn two_hosts_and_any_number_of_acquires_are_safe() {
     let outcome = decide(&space, Order::DepthFirst);
     assert!(outcome.is_complete());
     assert_eq!(findings(&outcome), []);
-    assert_eq!(outcome.unique, 4_891);
+    assert_count(outcome.unique, expect!["4891"]);
     assert_eq!(outcome.owning.several, 0);
     assert!(outcome.owning.hosts[0] > 0 && outcome.owning.hosts[1] > 0, "both come to own it");
     for situation in ["retry after a higher ballot", "adoption of another's value", "abort by a higher version"] {

@@ -3,6 +3,7 @@
 
 use super::Cluster;
 use crate::Limits;
+use crate::checker::assert_count;
 use crate::checker::plan::ClusterPlan;
 use crate::checker::search::{Options, Order, explore};
 use crate::checker::{Finding, Space};
@@ -10,6 +11,7 @@ use crate::history::Property;
 use crate::manager::{PowerManagement, Unanswered};
 use crate::setup::{Setup, VmSetup};
 use crate::world::World;
+use expect_test::expect;
 use lease_core::api::{DiskId, Place};
 use lease_core::format::Name;
 use lease_core::profile::Profile;
@@ -43,7 +45,7 @@ fn an_honest_cluster_holds() {
         "{:?}",
         outcome.findings.first().map(|it| it.finding)
     );
-    assert_eq!(outcome.unique, 10_640);
+    assert_count(outcome.unique, expect!["10640"]);
     assert!(space.reached().iter().all(|(_, reached)| *reached), "{:?}", space.reached());
 }
 

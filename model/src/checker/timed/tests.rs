@@ -7,6 +7,7 @@ mod machines;
 mod symmetry;
 
 use super::Timed;
+use crate::checker::assert_count;
 use crate::checker::plan::{Reductions, TimedPlan};
 use crate::checker::search::{Options, Order, explore};
 use crate::checker::{Finding, Space};
@@ -14,6 +15,7 @@ use crate::history::Property;
 use crate::setup::{
     Device, DiskSetup, HostSetup, LockspaceIx, LockspaceSetup, Membership, ResourceSetup, Setup, WdmdProfile,
 };
+use expect_test::expect;
 use lease_core::api::{DiskId, Place};
 use lease_core::format::{Geometry, Name};
 use lease_core::numbers::{HostId, Time};
@@ -96,11 +98,6 @@ pub(super) const ROLE: TimedPlan = TimedPlan {
     reductions: Reductions::ALL,
 };
 
-// The number of states, and of those with an owner. Change them only if you know why they have changed.
-const ROLE_2_8_6: (u64, u64) = (12_918, 5_305);
-const ROLE_STALLS_1_4_2: (u64, u64) = (65_137, 29_655);
-const PAIR_1_4_2: (u64, u64) = (28_649, 11_410);
-
 /// Checks that a search is complete and finds nothing. Returns the number of states, and of those with an owner.
 fn complete(space: &Timed) -> (u64, u64) {
     let options = Options { order: Order::DepthFirst, first_finding_only: true, ..Options::default() };
@@ -142,7 +139,7 @@ fn impatient() -> Setup {
 #[test]
 fn a_role_at_a_tick_of_ten_seconds_is_complete() {
     let space = Timed::leases(Arc::new(setup(2, (2, 8, 6))), JITTER);
-    assert_eq!(complete(&space), ROLE_2_8_6);
+    assert_count(complete(&space), expect!["(12918, 5305)"]);
     let missed: Vec<_> = space.reached().into_iter().filter(|(_, reached)| !reached).map(|(name, _)| name).collect();
     assert_eq!(missed, ["a renewal write lands late"], "everything else is reachable");
     assert_eq!(space.bounds(), [], "old writes are over before a host joins again");
@@ -151,12 +148,12 @@ fn a_role_at_a_tick_of_ten_seconds_is_complete() {
 #[test]
 fn a_role_with_stalls_is_complete() {
     let space = Timed::leases(Arc::new(setup(2, (1, 4, 2))), TimedPlan { stalls: true, ..JITTER });
-    assert_eq!(complete(&space), ROLE_STALLS_1_4_2);
+    assert_count(complete(&space), expect!["(65137, 29655)"]);
 }
 
 #[test]
 fn a_pair_in_step_is_complete() {
-    assert_eq!(complete(&Timed::leases(Arc::new(setup(2, (1, 4, 2))), PAIR)), PAIR_1_4_2);
+    assert_count(complete(&Timed::leases(Arc::new(setup(2, (1, 4, 2))), PAIR)), expect!["(28649, 11410)"]);
 }
 
 #[test]
@@ -188,7 +185,7 @@ fn a_daemon_restarted_under_its_name_loses_its_clients_to_others() {
 
 #[test]
 fn a_watchdog_daemon_that_closes_late_lets_its_host_live_on() {
-    let plan = TimedPlan { stalls: true, ..JITTER };
+    let plan = TimedPlan { stalls: true, ..crate::depth::width(ROLE, JITTER) };
     let mut setup = setup(2, (2, 8, 6));
     setup.hosts[0].wdmd = WdmdProfile::SANLOCK_3_8_5;
     let (finding, _) = found(&Timed::leases(Arc::new(setup), plan));

@@ -4,7 +4,7 @@
 //! A run has the *same bug* if it has the same symptom, breaks no further rule, and needs the same flaws.
 
 use super::walk::along_lines;
-use super::{NotShrinkable, Shrunk, shrink_keeping};
+use super::{MaySpend, NotShrinkable, Shrunk, shrink_keeping};
 use crate::generate::smaller::smaller;
 use crate::trace::cause::{Changed, Effect, Effort, Flaw, FlawSearch};
 use crate::trace::record::record;
@@ -79,17 +79,18 @@ impl Bug {
 }
 
 /// Shrinks a trace to one with the same bug: by removing steps if that is enough, and otherwise by a new search.
-pub(super) fn shrink(trace: &Trace, go_on: &mut dyn FnMut() -> bool) -> Result<Shrunk, NotShrinkable> {
+pub(super) fn shrink(trace: &Trace, go_on: MaySpend<'_>) -> Result<Shrunk, NotShrinkable> {
     let (caller, is_stopped) = (RefCell::new(go_on), Cell::new(false));
-    let go_on = || {
-        is_stopped.set(is_stopped.get() || !caller.borrow_mut()());
+    let may_spend = |actions| {
+        is_stopped.set(is_stopped.get() || !caller.borrow_mut()(actions));
         !is_stopped.get()
     };
+    let go_on = || may_spend(0);
     let effort = Effort::usual(&go_on);
     // This comes first, so that the search for the flaws cannot use up a small budget.
-    let mut quick = shrink_keeping(trace, &[], QUICK_ACTIONS, &mut &go_on)?;
+    let mut quick = shrink_keeping(trace, &[], QUICK_ACTIONS, &mut &may_spend)?;
     let Some(bug) = Bug::of(trace, effort) else {
-        let last = shrink_keeping(&quick.trace, &[], u64::MAX, &mut &go_on)?;
+        let last = shrink_keeping(&quick.trace, &[], u64::MAX, &mut &may_spend)?;
         let Shrunk { ended_before, actions_before, tried, .. } = quick;
         return Ok(Shrunk { ended_before, actions_before, tried: tried + last.tried, ..last });
     };
@@ -97,7 +98,7 @@ pub(super) fn shrink(trace: &Trace, go_on: &mut dyn FnMut() -> bool) -> Result<S
         replay(&quick.trace, &Changed::by_fixing(&[*flaw], &quick.trace).case(&quick.trace), &mut ()).verdict.holds()
     };
     if !bug.needed.iter().all(is_needed) {
-        quick = shrink_keeping(trace, &bug.needed, QUICK_ACTIONS, &mut &go_on)?;
+        quick = shrink_keeping(trace, &bug.needed, QUICK_ACTIONS, &mut &may_spend)?;
     }
     if quick.trace.actions <= SHORT {
         return Ok(quick);
@@ -123,7 +124,7 @@ pub(super) fn shrink(trace: &Trace, go_on: &mut dyn FnMut() -> bool) -> Result<S
             actions += 4 * taken;
             until = (actions + SCENARIO_ACTIONS).min(begun + 10 * SCENARIO_ACTIONS);
             let Some(found) = bug.in_case(&case, effort) else { continue };
-            let small = shrink_keeping(&found, &bug.needed, QUICK_ACTIONS, &mut &go_on)?;
+            let small = shrink_keeping(&found, &bug.needed, QUICK_ACTIONS, &mut &may_spend)?;
             // A step of a walk takes several times as long as one of the simulator.
             (actions, tried) = (actions + 3 * QUICK_ACTIONS, tried + small.tried);
             if small.trace.actions < best.actions {
@@ -131,7 +132,7 @@ pub(super) fn shrink(trace: &Trace, go_on: &mut dyn FnMut() -> bool) -> Result<S
             }
         }
     }
-    let last = shrink_keeping(&best, &bug.needed, u64::MAX, &mut &go_on)?;
+    let last = shrink_keeping(&best, &bug.needed, u64::MAX, &mut &may_spend)?;
     Ok(Shrunk { ended_before, actions_before, tried: tried + last.tried, ..last })
 }
 

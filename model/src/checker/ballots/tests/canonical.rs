@@ -6,7 +6,9 @@ use super::super::renaming::Renaming;
 use super::super::{BLOCKS, Ballots, HostPart, LEADER, Move, PARTS, REFEREE, Row, Scratch};
 use super::{CALM, world};
 use crate::checker::Space;
+use crate::checker::assert_count;
 use crate::checker::plan::{BallotPlan, Reductions};
+use expect_test::expect;
 use lease_core::format::{HostBlock, Leader, Sector};
 use lease_core::numbers::{Generation, Lver, Mbal, Stamp};
 use lease_core::profile::Profile;
@@ -277,34 +279,34 @@ const TORN: BallotPlan = BallotPlan { acquires: Some(2), late_writes: Some(1), t
 
 #[test]
 fn canonical_states_stand_for_every_state_of_a_small_world() {
-    assert_eq!(compare_every_state(TORN, Ballots::where_the_last_asks_once), 108_219);
+    assert_count(compare_every_state(TORN, Ballots::where_the_last_asks_once), expect!["108219"]);
 }
 
 // Walks hardly ever come there.
 #[test]
 fn canonical_states_stand_for_all_that_comes_of_a_vote_that_another_host_decided() {
-    assert_eq!(compare_every_state(TORN, Ballots::where_another_decided), 30_949);
+    assert_count(compare_every_state(TORN, Ballots::where_another_decided), expect!["30949"]);
 }
 
 // No block can be damaged here. So a leader that its owner could only free after a damaged block is forgotten, and the
 // engine must not keep a ballot for that clean-up either.
 #[test]
 fn canonical_states_stand_for_every_state_if_no_write_is_late_enough_to_tear() {
-    assert_eq!(
+    assert_count(
         compare_every_state(BallotPlan { late_writes: Some(0), ..TORN }, Ballots::where_the_last_asks_once),
-        3_322
+        expect!["3322"],
     );
 }
 
 #[test]
 fn canonical_states_stand_for_every_state_of_a_small_world_with_sharers() {
     let plan = BallotPlan { acquires: Some(1), shared: true, conversions: true, ..CALM };
-    assert_eq!(compare_every_state(plan, |space| space.initial()[0]), 5_758);
+    assert_count(compare_every_state(plan, |space| space.initial()[0]), expect!["5758"]);
 }
 
 #[test]
 fn canonical_states_stand_for_every_state_if_a_read_fails_or_times_out() {
     let plan = BallotPlan { acquires: Some(2), errors: Some(1), ..CALM };
     let starts = [Ballots::where_the_last_asks_once, Ballots::where_another_decided];
-    assert_eq!(starts.map(|start| compare_every_state(plan, start)), [29_635, 9_650]);
+    assert_count(starts.map(|start| compare_every_state(plan, start)), expect!["[29635, 9650]"]);
 }

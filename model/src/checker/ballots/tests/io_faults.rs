@@ -22,7 +22,11 @@ fn space(profile: Profile, [fault, happening]: [IoFault; 2], plan: BallotPlan) -
 
 #[test]
 fn searches_with_and_without_reductions_agree() {
-    for fault in IoFault::ALL[1..].iter().filter(|fault| matches!(fault.assumption(), None | Some(13))) {
+    for fault in IoFault::ALL[1..]
+        .iter()
+        .filter(|fault| matches!(fault.assumption(), None | Some(13)))
+        .step_by(crate::depth::width(4, 1))
+    {
         let calm = decide(&space(Profile::HARDENED, [*fault, IoFault::Slow], ONE_EACH), Order::BreadthFirst).unique;
         for profile in [Profile::HARDENED, Profile::HARDENED.without("retract").unwrap(), Profile::SANLOCK_3_8_5] {
             let search = |reductions| {

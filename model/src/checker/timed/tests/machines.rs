@@ -3,11 +3,13 @@
 
 use super::follow::breaks;
 use super::{JITTER, ROLE, complete, found, name, setup};
+use crate::checker::assert_count;
 use crate::checker::plan::{Libvirt, TimedPlan};
 use crate::checker::timed::Timed;
 use crate::checker::{Finding, Space};
 use crate::history::Property;
 use crate::setup::{ResourceIx, VmSetup};
+use expect_test::expect;
 use lease_core::api::{DiskId, Place};
 use std::sync::Arc;
 
@@ -26,7 +28,7 @@ pub(super) fn machines(plan: TimedPlan, libvirt: Libvirt) -> Timed {
 #[test]
 fn a_machine_with_its_lease_is_complete() {
     let space = machines(JITTER, SAFE);
-    assert_eq!(complete(&space), (6_431, 2_205));
+    assert_count(complete(&space), expect!["(6431, 2205)"]);
     let missed: Vec<_> = space.reached().into_iter().filter(|(_, reached)| !reached).map(|(name, _)| name).collect();
     assert_eq!(missed, ["a renewal write lands late"], "everything else is reachable");
 }

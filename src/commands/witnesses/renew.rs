@@ -1,0 +1,82 @@
+//! `expect --renew`, and `expect` for a world: updates stale seeds and state counts, in all files or in none.
+
+use super::Arguments;
+use crate::destination::Destination;
+use crate::harness::gate::plan::{Depth, has_few_states};
+use crate::harness::renewal::{self, Baseline, Renewal};
+use crate::interrupt;
+use crate::misuse::Misuse;
+use crate::progress::Progress;
+use crate::screen::Screen;
+use crate::selection::word;
+use lease_core::printable::shown;
+use scenarios::{ProfileName, Scenario};
+use std::path::Path;
+use text::number::{counted, grouped};
+
+/// Renews the `files`, and lists the `long` worlds as skipped. Returns the exit status: 1 for a new or a lost violation,
+/// and 3 for an unfinished search.
+pub(super) fn run(
+    files: &[Scenario],
+    long: &[Scenario],
+    arguments: &Arguments,
+    screen: &mut Screen,
+) -> Result<u8, Misuse> {
+    let progress = Progress::of_steps(screen.is_quiet);
+    let seeds = arguments.seeds.clone().unwrap_or(renewal::SEEDS);
+    let renewal = Renewal { seeds, jobs: arguments.jobs.number(), supervisor: &progress };
+    let (mut changed, mut report) = (Vec::new(), String::new());
+    for old in files {
+        let mut new = old.clone();
+        for profile in old.judged_profiles() {
+            let baseline = renewal.measure(old, profile)?;
+            let (status, line) = describe(&baseline, old, profile, &renewal);
+            if status != 0 || interrupt::interrupted() {
+                drop(progress);
+                let (status, line) =
+                    if interrupt::interrupted() { (3, "The search was interrupted.\n") } else { (status, &*line) };
+                return screen.lines(&format!("{line}No file was changed.\n")).map(|()| status);
+            }
+            report += &line;
+            new = baseline.applied_to(&new, profile)?.unwrap_or(new);
+        }
+        for (depth, name) in [(Depth::Quick, "quick"), (Depth::Deep, "deep")] {
+            if has_few_states(old, depth) && !has_few_states(&new, depth) && old.is_in_catalogue() {
+                report +=
+                    &format!("Warning: {} is now too large for a complete search in the {name} gate.\n", old.name);
+            }
+        }
+        if new.text != old.text {
+            if !Path::new(&new.file).is_file() {
+                return Err(Misuse::new(format_args!("{}: expected a file to renew, found none", new.file)));
+            }
+            changed.push((Destination::replacing(Path::new(&new.file))?, new.text));
+        }
+    }
+    drop(progress);
+    for (file, text) in &changed {
+        file.write_text(text)?;
+    }
+    screen.lines(&format!("Renewed {} of {}.\n{report}", changed.len(), counted(files.len() as u64, "file")))?;
+    if !long.is_empty() {
+        screen.prose("These long searches were skipped, so their counts and expectations may be stale:\n")?;
+        long.iter().try_for_each(|world| screen.lines(&format!("  leaselab expect {}\n", word(world))))?;
+    }
+    Ok(0)
+}
+
+/// Returns the exit status that a baseline calls for, and a line about it.
+fn describe(baseline: &Baseline, file: &Scenario, profile: ProfileName, renewal: &Renewal<'_>) -> (u8, String) {
+    let (status, text) = match baseline {
+        Baseline::Current => return (0, String::new()),
+        Baseline::Witnesses(_) => (0, "new seeds for the expected violations".to_owned()),
+        Baseline::Count { old, new } => (0, format!("{} states instead of {}", grouped(*new), grouped(*old))),
+        Baseline::Lost(property) => {
+            let seeds = &renewal.seeds;
+            (1, format!("no seed in {seeds:?} violates {property}, so that bug is fixed or no longer detected"))
+        }
+        Baseline::Unexpected { why } => (1, why.clone()),
+        Baseline::Unfinished { why } => (3, why.clone()),
+    };
+    (status, format!("{} ({profile}): {text}\n", shown(&file.name)))
+}
