@@ -7,7 +7,6 @@ mod words;
 use crate::arguments::Detail;
 use crate::described::{self, DescribedRun, violating_case};
 use crate::harness::campaigns::{CampaignOptions, Seeds, Subject};
-use crate::harness::origin::is_own;
 use crate::interrupt::may_go_on;
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;
@@ -21,7 +20,8 @@ use reports::excuses::{self, ExcusedIn};
 use reports::harm::HarmIn;
 use reports::results::{CampaignVerdict, CheckResult, Expectation, WitnessAdvice};
 use reports::{confirmed, outcome, table};
-use scenarios::{Case, Claim, ProfileName, Run as _, RunRequest, SEARCHED, Scenario, Tested, Trace};
+use scenarios::origin::is_own;
+use scenarios::{Case, Claim, ProfileName, Run as _, RunRequest, SEARCHED, Scenario, Tested, Trace, hard_cases};
 use std::path::Path;
 
 /// In so many runs a scenario must hold without `--set`, before the answer blames that option.
@@ -196,7 +196,9 @@ fn holds_as_expected(judged: &CheckResult) -> bool {
 pub(crate) fn witness_command(scenario: &Scenario, judged: &CheckResult, invocation: &Invocation) -> String {
     let file = if is_own(scenario) { scenario.file.clone() } else { catalogue_file(&scenario.name) };
     // Witnesses are seeds of the file's engine, so a real sanlock, routes or other behaviours say nothing about them.
-    let is_of_file = judged.sanlock.is_none() && judged.guided.is_none() && invocation.changes().is_empty();
+    let is_judged = scenario.judged_profiles().any(|profile| profile.id() == judged.profile);
+    let is_of_file =
+        is_judged && judged.sanlock.is_none() && judged.guided.is_none() && invocation.changes().is_empty();
     let Some(advice) = judged.advice.as_ref().filter(|_| is_of_file && Path::new(&file).is_file()) else {
         return String::new();
     };
@@ -204,7 +206,8 @@ pub(crate) fn witness_command(scenario: &Scenario, judged: &CheckResult, invocat
         WitnessAdvice::Stale(_) => "To find other runs that show the expected failure",
         _ => "If you accept this failure, list it as expected",
     };
-    let beyond = judged.seed.filter(|seed| !SEARCHED.contains(seed) && judged.property.is_some());
+    let is_searched = |seed: &u64| SEARCHED.contains(seed) || hard_cases::beside(scenario, &SEARCHED).contains(seed);
+    let beyond = judged.seed.filter(|seed| !is_searched(seed) && judged.property.is_some());
     let seeds = beyond.map_or(String::new(), |seed| format!(" --seeds {seed}..={seed}"));
     format!("{purpose}: leaselab expect {}{seeds}\n", word(scenario))
 }

@@ -1,7 +1,7 @@
 //! The options of this command line that the commands which it prints must repeat.
 
 use lease_core::printable::quoted;
-use scenarios::{Scenario, Settings, with_outage_delay};
+use scenarios::{Scenario, Settings};
 
 /// The options that decide what runs, apart from the scenarios. The default has none.
 #[derive(Clone, Default)]
@@ -15,12 +15,6 @@ pub(crate) struct Invocation {
 }
 
 impl Invocation {
-    /// Returns the options for a run whose outages come later by so many microseconds. `None`: they do not.
-    pub(crate) fn with_outage_delay(&self, micros: Option<u64>) -> Invocation {
-        let Some(micros) = micros else { return self.clone() };
-        Invocation { settings: Some(with_outage_delay(&self.parsed_settings(), micros).to_string()), ..self.clone() }
-    }
-
     pub(crate) fn parsed_settings(&self) -> Settings {
         self.settings.as_ref().and_then(|text| text.parse().ok()).unwrap_or_default()
     }

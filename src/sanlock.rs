@@ -2,7 +2,6 @@
 //! the programs; this module has the options that several commands share. A scenario's `external` holds the programs
 //! that it runs.
 
-use crate::harness::origin::is_generated;
 use crate::misuse::Misuse;
 use crate::scope;
 use clap::Args;
@@ -10,6 +9,7 @@ use lease_core::printable::{quoted, shown};
 use model::external::External;
 use real::Sanlock;
 use reports::scope::Skipped;
+use scenarios::origin::is_generated;
 use scenarios::{Case, ProfileName, Scenario, Trace, Verdict, generated_like, seed_of_generated};
 use std::path::PathBuf;
 

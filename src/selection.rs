@@ -5,13 +5,14 @@
 //! states are searched. The canary is built in, too, but outside the catalogue.
 
 use crate::commands::scenario::is_template;
+use crate::destination::Destination;
 use crate::harness::canary;
-use crate::harness::origin::{has_file_of_catalogue, is_own};
 use crate::misuse::{Misuse, plain};
 use crate::{folders, reads};
 use inputs::Source;
 use lease_core::printable::quoted;
 use reports::scope::Skipped;
+use scenarios::origin::is_own;
 use scenarios::{Scenario, catalogue, generated_named, nearest, scenario_names, sequences, world_names, worlds};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -216,11 +217,20 @@ fn load_file(path: &Path) -> Result<Scenario, Misuse> {
     let text = source.read_document("a scenario", may_be_large).map_err(Misuse::new)?;
     let stem = source.path().and_then(Path::file_stem).map(|stem| stem.to_string_lossy().into_owned());
     let mut scenario = Scenario::parse(&stem.unwrap_or_else(|| "standard-input".to_owned()), &source.name, &text)?;
-    // The path of a user's file must differ from that of a built-in one.
-    if !scenario.is_in_catalogue() && has_file_of_catalogue(&scenario) {
+    // The path of a user's file must differ from that of a built-in one, which a part of a campaign stores.
+    if is_own(&scenario) && Scenario::named(&scenario.name).is_some_and(|known| known.file == scenario.file) {
         scenario.file.insert_str(0, "./");
     }
     Ok(scenario)
+}
+
+/// Returns the file of a scenario as a destination. Fails if someone has edited it since it was read.
+pub(crate) fn file_to_rewrite(scenario: &Scenario) -> Result<Destination, Misuse> {
+    let (file, path) = (&scenario.file, Path::new(&scenario.file));
+    if load_file(path)?.text != scenario.text {
+        return Err(Misuse::new(format_args!("{file}: expected the text that was searched, found an edit. Try again")));
+    }
+    Destination::replacing(path)
 }
 
 /// Returns the generated scenario or the sequence with this name.

@@ -2,7 +2,7 @@
 
 use crate::misuse::Misuse;
 use clap::Args;
-use scenarios::{Scenario, Settings};
+use scenarios::{Scenario, Settings, with_harm_of_witness};
 
 #[derive(Args, Debug)]
 pub(crate) struct SettingOptions {
@@ -25,6 +25,7 @@ impl SettingOptions {
 
     /// Returns the scenarios with these settings. Worlds count time in ticks, so they stay as they are.
     pub(crate) fn apply(&self, scenarios: Vec<Scenario>) -> Result<Vec<Scenario>, Misuse> {
+        let scenarios = scenarios.into_iter().map(with_harm_of_witness).collect::<Vec<_>>();
         if self.set.is_empty() {
             return Ok(scenarios);
         }

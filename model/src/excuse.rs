@@ -61,8 +61,9 @@ excuses! {
     DamagedArea = "damaged-area",
         ["I-AGREE", "I-RESIDUE", "I-CALM", "I-STATUS", "I-FMT", "I-LVB", "I-EVT", "I-INDEX", "I-ANS", "I-HOSTID",
          "I-KILL", "I-PACE"], All,
-        "A daemon may read anything in an area that was edited, formatted again, torn, rotten, hit or missed by a \
-         misdirected write, read stale, rolled back or split. A damaged lockspace also excuses its leases and indices.";
+        "A daemon may read anything in an area that was edited, formatted again, torn within a record, rotten, hit or \
+         missed by a misdirected write, read stale, rolled back or split. A damaged lockspace also excuses its leases \
+         and indices.";
     SharedHostId = "shared-host-id", ["I-AGREE", "I-RESIDUE", "I-CALM", "I-ANS"], All,
         "Two hosts that have one host id in a lockspace overwrite each other's records there.";
     UnknownRecord = "unknown-record", ["I-ANS"], All,

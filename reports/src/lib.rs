@@ -12,7 +12,10 @@
 //! To test a scenario from Rust, use `leaselab::Gate` or `leaselab::ModelCheck`. Their results are of this crate.
 
 #[doc(hidden)]
+pub mod accepted;
+#[doc(hidden)]
 pub mod account;
+mod assumed;
 #[doc(hidden)]
 pub mod availability;
 #[doc(hidden)]

@@ -3,7 +3,7 @@
 use crate::excuses::ExcusedIn;
 use crate::harm::HarmIn;
 use crate::parts::{Header, Shard};
-use crate::results::{CampaignEvidence, CheckResult, Counts, Extent, Guided, ViolatedProperty};
+use crate::results::{CampaignEvidence, CheckResult, Counts, Expectation, Extent, Guided, ViolatedProperty};
 use crate::scope::{FinishedSeeds, Scope};
 use crate::tested::TestedIn;
 use crate::verdict::CampaignFacts;
@@ -39,6 +39,9 @@ struct Part {
     scenario: String,
     profile: String,
     violations: Vec<ViolatedProperty>,
+    standing: Option<Expectation>,
+    /// The invariant that has decided the standing.
+    property: Option<String>,
     /// A sentence about a seed that gave two different runs, if there was one.
     unrepeatable: Option<String>,
     /// The hash of all runs of the part, in hexadecimal digits.
@@ -84,7 +87,8 @@ impl Merged {
 
         let (mut results, mut subjects) = (Vec::new(), Vec::new());
         for (index, story) in parts[0].header.stories.iter().enumerate() {
-            let scenario = Scenario::parse(&story.name, &story.file, &story.text).map_err(|error| error.to_string())?;
+            let scenario = scenarios::origin::parse_stored(&story.name, &story.file, &story.text)
+                .map_err(|error| error.to_string())?;
             let profile = parts[0].results[index].profile.parse::<ProfileName>().map_err(|error| error.to_string())?;
             let finished = FinishedSeeds::new(&story.name, parts.iter().map(|part| part.finished_seeds(index)));
             let is_complete = if is_open_ended {
@@ -277,9 +281,20 @@ fn merge_scenario(
         seconds: 0.0,
         counts,
     };
-    let guided = parts.filter_map(|part| part.guided.clone()).reduce(|mut sum, later| {
+    let guided = parts.clone().filter_map(|part| part.guided.clone()).reduce(|mut sum, later| {
         sum.add(&later);
         sum
     });
-    CampaignFacts { guided, ..CampaignFacts::new(campaign, scenario, tested) }.judge()
+    let mut facts = CampaignFacts { guided, ..CampaignFacts::new(campaign, scenario, tested) };
+    // A part does not store the kind of its harm, or all that came before its split brain. Its standing has judged both.
+    for part in parts.filter(|part| part.standing == Some(Expectation::Unexpected) && part.unrepeatable.is_none()) {
+        let decisive = part.violations.iter().find(|found| Some(&found.property) == part.property.as_ref());
+        if let Some(found) = decisive.filter(|_| facts.judge().standing != Expectation::Unexpected) {
+            facts.refuse(found.clone());
+            if let Some((all, own)) = facts.guided.as_mut().zip(part.guided.as_ref()) {
+                all.routes.extend(own.routes.get(&found.property).map(|route| (found.property.clone(), route.clone())));
+            }
+        }
+    }
+    facts.judge()
 }

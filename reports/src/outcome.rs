@@ -186,6 +186,9 @@ pub fn explanation(judged: &CheckResult) -> String {
     let expected = match (judged.standing, &judged.expected_properties[..]) {
         (Expectation::Undecided, _) => return judged.why.clone(),
         (Expectation::Expected, named) if named.contains(&first_property) => "as expected".to_owned(),
+        (Expectation::Unexpected, named) if named.contains(&property.as_str()) => {
+            "but not in a way that [expect] accepts".to_owned()
+        }
         (_, []) => "but no violation was expected".to_owned(),
         (_, properties) => format!("but expected was {}", properties.join(", ")),
     };
@@ -290,7 +293,10 @@ pub fn expectation_line(judged: &CheckResult) -> &'static str {
     if fails_with_other_seeds(judged) {
         "This seed passes, but the scenario expects other seeds to fail.\n"
     } else if judged.property.is_some() && judged.standing == Expectation::Expected {
-        "The scenario lists such a failure under [expect], so it counts as exit status 0.\n"
+        match judged.expected_properties.iter().any(|id| judged.property.as_deref() == Some(id)) {
+            true => "The scenario lists such a failure under [expect], so it counts as exit status 0.\n",
+            false => "[expect] does not list this failure, but it passes with another, and counts as exit status 0.\n",
+        }
     } else {
         ""
     }

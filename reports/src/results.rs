@@ -52,7 +52,7 @@ impl fmt::Display for CampaignVerdict {
 }
 
 /// Whether a verdict is the expected one. The worst of all campaigns determines the exit status.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Expectation {
     /// The verdict is the expected one.
@@ -209,9 +209,13 @@ impl CheckResult {
 /// Returns the violation that reports describe: see [`CheckResult::property`]. A failure of leaselab itself comes
 /// first, and a failed assertion of the engine last. An expected property that was violated after an unexpected one
 /// comes between the unexpected and the expected violations.
-fn described<'a>(violations: &'a [ViolatedProperty], expected: &Expected) -> Option<&'a ViolatedProperty> {
+fn described<'a>(
+    violations: &'a [ViolatedProperty],
+    expected: &Expected,
+    is_unexpected: impl Fn(&ViolatedProperty) -> bool,
+) -> Option<&'a ViolatedProperty> {
     violations.iter().min_by_key(|found| {
-        let is_expected = expected.names(found.first_property());
+        let is_expected = !is_unexpected(found);
         (!found.is_own_failure(), is_expected, is_expected || expected.names(&found.property), found.rank())
     })
 }
@@ -270,6 +274,11 @@ impl ViolatedProperty {
     #[doc(hidden)]
     pub fn is_own_failure(&self) -> bool {
         self.property == Verdict::CHECKER
+    }
+
+    #[doc(hidden)]
+    pub fn is_split_brain(&self) -> bool {
+        Property::from_id(&self.property).is_some_and(|property| rule(property).is_split_brain)
     }
 
     /// Returns the place of the property in the order of harm. 0 is the worst, and a failed assertion comes last.

@@ -1,6 +1,7 @@
 //! What the runs of each result have [tested](Tested), for JSON and for the forms that show several results.
 
-use crate::results::CheckResult;
+use crate::results::{CheckResult, Expectation};
+use crate::{accepted, assumed};
 use explain::weak_points::newcomer_needs_no_fault;
 use lease_core::printable::shown;
 use scenarios::{ProfileName, Scenario, Tested};
@@ -15,7 +16,7 @@ pub struct TestedIn {
     profile: String,
     #[serde(flatten)]
     pub tested: Tested,
-    /// See [`Tested::warnings`] and [`unsafe_settings`].
+    /// See [`Tested::warnings`] and [`caveats`].
     pub warnings: Vec<String>,
 }
 
@@ -25,7 +26,7 @@ impl TestedIn {
         // A violation has ended its run, and says enough about the faults.
         let mut warnings =
             if judged.property.is_some() { scenario.without_effect() } else { tested.warnings(scenario) };
-        warnings.extend(judged.profile.parse().ok().and_then(|profile| unsafe_settings(scenario, profile)));
+        warnings.extend(caveats(judged, scenario, tested));
         let (scenario, profile) = (judged.scenario.clone(), judged.profile.to_owned());
         tested.has_runs().then(|| TestedIn { scenario, profile, tested: tested.clone(), warnings })
     }
@@ -37,6 +38,20 @@ impl TestedIn {
     pub(crate) fn named<'a>(all: &'a [TestedIn], scenario: &str, profile: &str) -> Option<&'a TestedIn> {
         all.iter().find(|tested| tested.scenario == scenario && tested.profile == profile)
     }
+}
+
+/// Returns the warnings about unsafe settings and, if a campaign has passed, about what that rests on.
+pub fn caveats(judged: &CheckResult, scenario: &Scenario, tested: &Tested) -> Vec<String> {
+    let Ok(profile) = judged.profile.parse() else { return Vec::new() };
+    let mut warnings = Vec::from_iter(unsafe_settings(scenario, profile));
+    if judged.standing == Expectation::Expected {
+        warnings.extend(assumed::warnings(scenario, profile));
+        // One run shows its own cause.
+        if judged.runs() > 1 {
+            warnings.extend(accepted::warnings(scenario, profile, tested));
+        }
+    }
+    warnings
 }
 
 /// Returns a warning if a user's file has timeouts with which its release of sanlock can give a lease two owners without

@@ -4,6 +4,7 @@ use crate::results::{
     CampaignEvidence, CampaignVerdict, CheckResult, Counts, Expectation, Extent, Guided, ViolatedProperty,
 };
 use model::Limits;
+use scenarios::acceptance::Acceptance;
 use scenarios::{Evidence, Expected, Gaps, Policy, ProfileName, Ruling, Scenario, Tested, Violations};
 
 /// How many reasons the result of an untested scenario names.
@@ -26,6 +27,9 @@ pub struct CampaignFacts<'a> {
     pub(crate) gaps: Gaps,
     /// Whether the file names its profile.
     pub(crate) names_profile: bool,
+    pub(crate) acceptance: Acceptance,
+    /// See [`CampaignFacts::refuse`].
+    pub(crate) refused: Vec<ViolatedProperty>,
 }
 
 impl<'a> CampaignFacts<'a> {
@@ -35,6 +39,7 @@ impl<'a> CampaignFacts<'a> {
             sanlock: scenario.external.as_ref().map(|real| real.0.name().to_owned()),
             gaps: Gaps::of(scenario, tested),
             names_profile: scenario.profile.is_some(),
+            acceptance: campaign.profile.parse().map(|profile| Acceptance::of(scenario, profile)).unwrap_or_default(),
             ..CampaignFacts::without_file(campaign)
         }
     }
@@ -50,7 +55,26 @@ impl<'a> CampaignFacts<'a> {
             has_only_witnesses: false,
             gaps,
             names_profile: false,
+            acceptance: Acceptance::default(),
+            refused: Vec::new(),
         }
+    }
+
+    /// Notes a violation that the file [refuses](Acceptance::refuses), whatever invariants it names. Its run takes the
+    /// place of an accepted one with the same invariant.
+    pub fn refuse(&mut self, mut found: ViolatedProperty) {
+        if self.refused.iter().any(|known| known.property == found.property) {
+            return;
+        }
+        match self.campaign.breaches.iter_mut().chain(&mut self.further).find(|known| known.property == found.property)
+        {
+            Some(known) => {
+                found.seeds = known.seeds;
+                known.clone_from(&found);
+            }
+            None => self.further.push(found.clone()),
+        }
+        self.refused.push(found);
     }
 }
 

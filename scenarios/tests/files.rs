@@ -57,7 +57,7 @@ fn a_mistake_is_told_in_one_line_with_its_place() {
     check(
         "[expect]\nhardened = { I-NONE = 1 }",
         &format!(
-            "x.toml:3: [expect.hardened] I-NONE: expected one of the keys {}, found an unknown key (did you mean I-ONE?)",
+            "x.toml:3: [expect.hardened] I-NONE: expected one of the keys {}, split_brain_causes, harm, found an unknown key (did you mean I-ONE?)",
             Property::ALL.iter().map(|property| property.id()).collect::<Vec<_>>().join(", ")
         ),
     );

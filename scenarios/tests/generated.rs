@@ -43,7 +43,7 @@ fn a_name_leads_back_to_its_seed() {
         let of_sanlock_5 = generated_like(&generated_template_5(), seed);
         assert!(of_sanlock_5.needs_sanlock_5() && !scenario.needs_sanlock_5());
         assert_eq!(generated_named(&of_sanlock_5.name), Some(of_sanlock_5));
-        assert_eq!(Scenario::parse(&scenario.name, &scenario.file, &scenario.text), Ok(scenario));
+        assert_eq!(scenarios::origin::parse_stored(&scenario.name, &scenario.file, &scenario.text), Ok(scenario));
     }
     for other in ["generated", "generated-", "generated-017", "generated-+17", "generated-17-small", "swarm-17"] {
         assert_eq!(seed_of_generated(other), None, "{other}");

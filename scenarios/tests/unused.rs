@@ -80,3 +80,30 @@ fn the_catalogue_ignores_no_demand() {
         assert!(found.iter().all(|unused| !unused.is_demand), "{}: {found:?}", scenario.name);
     }
 }
+
+/// Takes the events from the catalogue, and gives each verb two lengths.
+#[test]
+fn the_length_of_an_event_changes_its_run_unless_it_is_named() {
+    let mut has_effect = std::collections::BTreeMap::new();
+    for scenario in crate::depth::sample(scenarios::catalogue(), crate::depth::width(8, 1)) {
+        for (index, event) in scenario.script.iter().enumerate() {
+            let run_with = |lasts: &str| {
+                let mut file = scenario.table().unwrap();
+                file["event"][index].as_table_mut()?.insert("lasts".to_owned(), lasts.into());
+                let changed = Scenario::parse("x", "x.toml", &file.to_string()).ok()?;
+                let is_named =
+                    unused(&changed).iter().any(|it| it.key == format!("lasts under [[event]] {}", event.word));
+                Some((is_named, scenarios::simulate(&changed, changed.usual_profile(), 0, &mut ()).digest))
+            };
+            if !has_effect.contains_key(&event.word)
+                && let Some(((is_named, short), (_, long))) = run_with("2s").zip(run_with("100s"))
+            {
+                assert!(!is_named || short == long, "{}: {}", scenario.name, event.word);
+                if is_named || short != long {
+                    has_effect.insert(event.word, !is_named);
+                }
+            }
+        }
+    }
+    assert!(has_effect["power-loss"] && !has_effect["acquire"], "{has_effect:?}");
+}

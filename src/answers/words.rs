@@ -2,13 +2,13 @@
 
 use super::{Answers, Finished, RUNS_WITHOUT_SETTINGS, holds_as_expected, witness_command};
 use crate::harness::campaigns::{Seeds, Subject};
-use crate::harness::origin::is_own;
 use crate::misuse::Misuse;
 use crate::screen::Screen;
 use crate::selection::word;
 use reports::harm::{OF_SHARED_WRITERS, how_to_forbid};
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use reports::{excuses, faults, outcome};
+use scenarios::origin::is_own;
 use scenarios::{Case, Scenario};
 use text::number::counted;
 
@@ -135,9 +135,9 @@ impl Answers<'_> {
     /// Returns sentences about what the runs have tested, and about the keys of the scenario that had no effect.
     fn of_coverage(&self, Finished { subject, judged, tested, .. }: &Finished<'_>) -> Vec<String> {
         let (scenario, first_seed) = (subject.scenario, self.options.seeds.range().start);
-        let unsafe_settings = reports::tested::unsafe_settings(scenario, subject.profile);
+        let caveats = reports::tested::caveats(judged, scenario, tested);
         if judged.property.is_some() || judged.guided.is_some() || !self.options.route.is_plain() {
-            return scenario.without_effect().into_iter().chain(unsafe_settings).collect();
+            return scenario.without_effect().into_iter().chain(caveats).collect();
         }
         let mut sentences = Vec::new();
         if self.options.generated {
@@ -146,7 +146,7 @@ impl Answers<'_> {
                 .push(format!("Each run had its own random scenario. To see one: leaselab scenario show {example}"));
         } else if self.is_alone || is_own(scenario) {
             sentences = tested.description(scenario);
-            sentences.extend(unsafe_settings);
+            sentences.extend(caveats);
         }
         if self.detail.verbose && self.is_alone && !matches!(self.options.seeds, Seeds::One(_)) {
             let case = Case::new(scenario, subject.profile, first_seed);

@@ -421,10 +421,7 @@ fn serve(
 }
 
 fn reproducing_command(scenario: &Scenario, arguments: &Arguments, changes: &Changes) -> String {
-    // Options such as `--with` change the text of the scenario. So compare the file names to recognise a scenario of
-    // the catalogue.
-    let is_built_in = Scenario::named(&scenario.name).is_some_and(|known| known.file == scenario.file);
-    let word = if is_built_in { scenario.name.clone() } else { lease_core::printable::quoted(&scenario.file) };
+    let word = selection::word(scenario);
     let set = arguments.invocation(scenario).changes();
     let mut command = format!("leaselab check {word}{set} --profile {}", arguments.profile_of(scenario));
     if let Some(property) = arguments.property {

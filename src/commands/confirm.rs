@@ -8,7 +8,6 @@ mod text;
 
 use crate::arguments::{Detail, Force, Jobs};
 use crate::destination::{Content, Destination};
-use crate::harness::origin::is_own;
 use crate::misuse::Misuse;
 use crate::pages::{About, page_of};
 use crate::progress::Progress;
@@ -23,6 +22,7 @@ use lease_core::profile::Formats;
 use model::history::Property;
 use real::Sanlock;
 use reports::scope::Skipped;
+use scenarios::origin::is_own;
 use scenarios::{
     Case, Claim, Conclusion, Confirmation, ProfileName, RunRequest, SEARCHED, Scenario, SideBySide, Trace, confirm,
     record,

@@ -53,6 +53,13 @@ pub(crate) struct Arguments {
     /// at least 20 moments. Traces and worlds are not affected
     #[arg(long, value_name = "A..B", value_parser = crate::arguments::seeds, requires = "scenarios", conflicts_with = "sanlock")]
     seeds: Option<std::ops::Range<u64>>,
+    /// Begin at this seed instead of 0, in the named scenarios and in the search of --budget. A nightly job gets fresh
+    /// runs from the number that `date +%s` prints
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(..1 << 62), conflicts_with_all = ["seeds", "sanlock"])]
+    first_seed: Option<u64>,
+    /// Test each named scenario and trace under this profile alone: sanlock_3_8_5, sanlock_5_1, hardened or without_leases
+    #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>, requires = "scenarios", conflicts_with_all = ["sanlock", "baseline"])]
+    profile: Option<ProfileName>,
     /// Also model-check each named scenario that has no `[check]` part, as `leaselab check FILE` does
     #[arg(long, requires = "scenarios", conflicts_with = "sanlock")]
     derive_worlds: bool,
@@ -99,13 +106,15 @@ impl Arguments {
 
     fn options(&self) -> GateOptions {
         GateOptions {
+            // The catalogue states its results for the usual seeds.
+            first_seed: self.first_seed.filter(|_| !self.is_catalogue()).unwrap_or(0),
             blind: self.blind,
             fail_fast: self.fail_fast,
             #[cfg(feature = "mutants")]
             mutant: self.mutant,
             ..GateOptions::new(if self.quick { Depth::Quick } else { Depth::Deep }, self.jobs.number())
-                .with_seeds(self.seeds.clone())
         }
+        .with_seeds(self.seeds.clone())
     }
 
     /// Returns the file for the detailed report, and creates the folder of `--report` if it is new. `None` if no file
@@ -147,7 +156,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     work.spend_budget(&mut findings, screen.is_quiet);
     for check in &mut findings.checked {
-        check.invocation = work.invocation.with_outage_delay(check.outage_delay);
+        check.invocation = check.variation.added_to(&work.invocation);
     }
     if interrupt::interrupted() && findings.unfinished.is_empty() {
         // What was left has no verdict of its own, as the search of `--budget`.

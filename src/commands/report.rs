@@ -85,7 +85,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let again = format!("leaselab replay {}", file.map_or("TRACE".to_owned(), |file| quoted(&file.to_string_lossy())));
     let programs = arguments.real.given();
     let again = again + if arguments.anonymise && real.is_some() { " --sanlock PATH" } else { &programs };
-    let doubt = doubt_about(runs[0])?;
+    let doubt = runs.iter().find_map(|run| doubt_about(*run).transpose()).transpose()?;
     output.write_text(&page_with(runs[0], explorer, &About { doubt, ..About::new(&again) })?)?;
     screen.say(&format!("Page: {}\n", output.path().display()))?;
     if !is_standard_output(output.path()) {
@@ -105,7 +105,7 @@ fn doubt_about(run: &dyn Run) -> Result<Option<String>, Misuse> {
     if head.way_of_replay() == Replay::Impossible {
         return Ok(Some(doubt("and that cannot be judged")));
     }
-    if head.verdict == Claim::Holds || head.scenario.external.is_some() {
+    if head.verdict == Claim::Holds {
         return Ok(None);
     }
     let replayed = replay_run(run, &head.case(), &mut ()).map_err(Misuse::new)?;

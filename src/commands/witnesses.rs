@@ -5,16 +5,19 @@ mod renew;
 
 use crate::answers::{CATALOGUE, catalogue_file};
 use crate::arguments::{Jobs, seeds};
-use crate::destination::Destination;
 use crate::harness::renewal::has_baseline;
+use crate::harness::supervisor::{Supervisor, Update};
 use crate::interrupt;
 use crate::misuse::Misuse;
+use crate::progress::Progress;
 use crate::screen::Screen;
 use crate::selection::{self, Kind};
 use clap::Args;
 use reports::account::rule;
 use reports::outcome::simulated;
-use scenarios::{Expected, Found, ProfileName, SEARCHED, Scenario, find_witnesses};
+use scenarios::acceptance::{Acceptance, Accepted, Causes};
+use scenarios::origin::{is_own, with_text};
+use scenarios::{Expected, Found, ProfileName, SEARCHED, Scenario, find_accepted, find_witnesses, text_accepting};
 use std::ops::Range;
 use std::path::Path;
 
@@ -70,7 +73,6 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 
 /// Searches the seeds of each scenario for violations, and rewrites `[expect]` in its file if that differs.
 fn accept(scenarios: Vec<Scenario>, arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
-    let seeds = arguments.seeds.clone().unwrap_or(SEARCHED);
     let (mut has_asserted, mut has_differed, mut has_accepted) = (false, false, false);
     let mut has_skipped = false;
     for mut scenario in scenarios {
@@ -81,19 +83,33 @@ fn accept(scenarios: Vec<Scenario>, arguments: &Arguments, screen: &mut Screen) 
                 has_skipped = true;
                 continue;
             }
-            let go_on = || !interrupt::interrupted();
-            let found = find_witnesses(&scenario, profile, seeds.clone(), arguments.jobs.number(), &go_on);
+            let (title, progress) = (format!("{} ({profile})", scenario.name), Progress::of_steps(screen.is_quiet));
+            let go_on = || {
+                progress.update(Update::Step(title.clone()));
+                !interrupt::interrupted()
+            };
+            let (seeds, jobs) = (arguments.seeds.clone(), arguments.jobs.number());
+            // A scenario of the catalogue exists for its first violation, and runs only its witnesses.
+            let is_for_catalogue =
+                Path::new(&scenario.file).starts_with(CATALOGUE) && !Acceptance::of(&scenario, profile).is_strict;
+            let (found, accepted) = match is_own(&scenario) && !is_for_catalogue {
+                true => find_accepted((&scenario, profile), seeds, jobs, &go_on),
+                false => {
+                    (find_witnesses(&scenario, profile, seeds.unwrap_or(SEARCHED), jobs, &go_on), Accepted::default())
+                }
+            };
+            drop(progress);
             if !found.complete {
                 screen.prose("The search was interrupted, and has changed no further file.\n")?;
                 return Ok(3);
             }
-            let title = format!("{} ({profile})", scenario.name);
             if let Some((seed, what)) = &found.asserted {
                 has_asserted = true;
                 screen.lines(&format!("{title}: seed {seed}: {what}; no file can expect that\n"))?;
             }
             let expected = expectation(&found);
-            if *scenario.expected(profile) == expected {
+            let has_record = expected == Expected::Holds || Acceptance::of(&scenario, profile).record == accepted;
+            if *scenario.expected(profile) == expected && has_record {
                 continue;
             }
             has_differed = true;
@@ -101,12 +117,13 @@ fn accept(scenarios: Vec<Scenario>, arguments: &Arguments, screen: &mut Screen) 
                 screen.lines(&format!("{title}: {expected}, not written: {} is no file\n", scenario.file))?;
                 continue;
             }
-            let text = scenario.text_expecting(profile, &expected)?;
-            Destination::replacing(Path::new(&scenario.file))?.write_text(&text)?;
+            let text = text_accepting(&scenario, profile, &expected, accepted)?;
+            let changed = with_text(&scenario, &text)?;
+            selection::file_to_rewrite(&scenario)?.write_text(&text)?;
             has_accepted |= !found.witnesses.is_empty();
             // The next profile must change the new text, not the old one.
-            scenario = Scenario::parse(&scenario.name, &scenario.file, &text)?;
-            screen.prose(&change_text(&scenario.file, profile, &found))?;
+            scenario = changed;
+            screen.prose(&(change_text(&scenario.file, profile, &found) + &scope_text(accepted)))?;
         }
     }
     if has_accepted {
@@ -122,8 +139,8 @@ fn accept(scenarios: Vec<Scenario>, arguments: &Arguments, screen: &mut Screen) 
 
 const MEANING_OF_ACCEPTING: &str = "\n\
     This fixes nothing. It only lets `leaselab gate` pass with these known problems, so \
-    read the change under [expect] before you commit it. If a run has such a problem, the gate also accepts all \
-    that goes wrong after it in that run. A seed is the number that repeats a run.\n";
+    read the change under [expect] before you commit it. If a run has such a problem, the gate also accepts what \
+    follows in that run, except another split brain or other forbidden harm. A seed is the number that repeats a run.\n";
 
 const NOTHING_CHANGED: &str = "\
     No file was changed. The runs showed no problem to add to the known ones, which a scenario file lists under \
@@ -155,6 +172,23 @@ fn change_text(file: &str, profile: ProfileName, found: &Found) -> String {
         text += &format!("  {}. The file calls this {property}, and seed {seed} shows it.\n", rule(property).can);
     }
     text
+}
+
+/// Says which harm and which split brains pass.
+fn scope_text(accepted: Accepted) -> String {
+    let harm = accepted.harm.map(|harm| format!("It accepts only this harm: {}.\n", harm.words().join(", ")));
+    let causes = match accepted.causes.map(|causes| (causes, causes.bugs().join(", "))) {
+        Some((Causes::Any, _)) => {
+            "No known bug explains all of these split brains. So they are accepted by invariant, and \
+                                   one with a new cause passes, too.\n"
+                .to_owned()
+        }
+        Some((_, bugs)) if !bugs.is_empty() => {
+            format!("A split brain passes only if it needs one of these known bugs (leaselab explain NAME): {bugs}.\n")
+        }
+        _ => String::new(),
+    };
+    harm.unwrap_or_default() + &causes
 }
 
 /// Returns what a scenario must expect after this search: the violations that were found with their witnesses, or that

@@ -1,14 +1,13 @@
 //! Prints why a run went wrong, what an operator can do, and what the software would have to change.
 
 use crate::arguments::Detail;
-use crate::harness::origin::is_own;
-use crate::harness::worse::is_split_brain;
 use crate::interrupt::may_go_on;
 use crate::misuse::Misuse;
 use crate::screen::Screen;
 use page::remedies::{NOT_TESTED, Remedies, Remedy, WHAT_TO_DO, WHY, general_advice};
 use reports::account::{Account, Advice, Severity};
 use scenarios::cause::Effort;
+use scenarios::origin::is_own;
 use scenarios::{Run, Scenario, Verdict};
 
 /// Looks for the cause of a run, if that is worth the time. `None`: it is not, or the user has interrupted the search.
@@ -93,7 +92,7 @@ pub(crate) fn print_advice(
 /// own scenario. A real sanlock cannot be changed for them.
 fn is_worth_runs(scenario: &Scenario, account: &Account) -> bool {
     let Verdict::Violated(violation) = &account.verdict else { return false };
-    scenario.external.is_none() && (is_split_brain(violation.property.rule().rank) || is_own(scenario))
+    scenario.external.is_none() && (violation.property.rule().is_split_brain || is_own(scenario))
 }
 
 /// Says what to do about a run that has no advice, and whose cause was not looked for. `None`: there is nothing to say.

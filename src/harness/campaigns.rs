@@ -10,7 +10,6 @@
 //! expected violations do not end them.
 
 use crate::harness::budget::Budget;
-use crate::harness::origin::is_own;
 use crate::harness::stopwatch::Stopwatch;
 use crate::harness::supervisor::{Supervisor, Update};
 use lease_core::mutants::Mutant;
@@ -20,9 +19,11 @@ use model::{Instant, Sink};
 use reports::harm::HarmIn;
 use reports::results::{CampaignEvidence, CheckResult, Counts, Extent, Guided, OneSeed, ViolatedProperty};
 use reports::verdict::CampaignFacts;
+use scenarios::acceptance::Acceptance;
+use scenarios::origin::is_own;
 use scenarios::{
     Campaign, Case, Expected, Outcome, Policy, ProfileName, Route, RunReport, SEARCHED, Scenario, Study, Summary,
-    Tested, Unrepeatable, Witness,
+    Tested, Unrepeatable, Verdict, Witness, hard_cases,
 };
 use std::collections::BTreeSet;
 use std::fmt;
@@ -56,6 +57,15 @@ impl<'a> Subject<'a> {
     /// that violation, but a user's file may have other demands.
     pub(crate) fn goes_past_expected(&self) -> bool {
         self.expects_violation() && is_own(self.scenario)
+    }
+
+    pub(crate) fn acceptance(&self) -> Acceptance {
+        Acceptance::of(self.scenario, self.profile)
+    }
+
+    /// Whether a run has a violation that the file [refuses](Acceptance::refuses), although it accepts others.
+    pub(crate) fn refuses(&self, outcome: &Outcome) -> bool {
+        matches!(&outcome.verdict, Verdict::Violated(it) if self.goes_past_expected() && self.acceptance().refuses(it.symptom, &outcome.passed))
     }
 
     /// Returns how many runs with `of_run` actions each cost as much time as so many `actions` of the engine.
@@ -114,6 +124,8 @@ pub(crate) struct CampaignOptions {
     pub(crate) generated: bool,
     /// Whether each seed stands for one expedition of a guided search.
     pub(crate) guided: bool,
+    /// What guided runs go past, in place of what their scenario accepts.
+    pub(crate) guided_past: Option<Acceptance>,
     /// The route of a single seed: see [`Case::route`].
     pub(crate) route: Route,
     pub(crate) policy: Policy,
@@ -135,6 +147,7 @@ impl CampaignOptions {
             each_seed: false,
             generated: false,
             guided: false,
+            guided_past: None,
             route: Route::default(),
             policy: Policy::AsWritten,
         }
@@ -367,6 +380,8 @@ struct Series<'a> {
     last_digest: u64,
     /// For each violated property, the first run that violates it, and the number of seeds that do.
     breaches: Vec<(Outcome, u64)>,
+    /// The first run that the subject [refuses](Subject::refuses).
+    refused: Option<Outcome>,
     /// Whether witnesses were run instead of other seeds.
     ran_witnesses: bool,
     /// Witnesses that no longer show their violation.
@@ -399,6 +414,7 @@ impl<'a> Series<'a> {
             digest: 0,
             last_digest: 0,
             breaches: Vec::new(),
+            refused: None,
             ran_witnesses: false,
             stale: Vec::new(),
             is_ended: false,
@@ -448,7 +464,9 @@ impl<'a> Series<'a> {
             // Without checks, no seed can show a violation.
             if self.breaches.len() == before && !options.blind && self.stopped.is_none() && go_on() {
                 self.stale.push(*witness);
-                self.run_seeds(SEARCHED, &options, &go_on, supervisor);
+                let is_hard = hard_cases::is_hard(seed);
+                let seeds = if is_hard { hard_cases::beside(self.subject.scenario, &SEARCHED) } else { SEARCHED };
+                self.run_seeds(seeds, &options, &go_on, supervisor);
             }
         }
         if self.subject.goes_past_expected() {
@@ -492,7 +510,8 @@ impl<'a> Series<'a> {
         let (watch, budget) = (Stopwatch::start(), self.budget.rest());
         let go_on = |seed, at| subject.report_and_continue(seed, at, budget, supervisor);
         let keep_going = &|| keep_going() && budget.may_go_on(supervisor);
-        let study = Study::of(&campaign).generated(options.generated).guided(options.guided);
+        let study =
+            Study::of(&campaign).generated(options.generated).guided(options.guided).guided_past(options.guided_past);
         let study = study.past_expected(options.property.is_none() && subject.goes_past_expected());
         let done = study.may_begin(keep_going).go_on(&go_on).run(&mut |report| {
             self.add_run(report, options, supervisor);
@@ -531,6 +550,9 @@ impl<'a> Series<'a> {
             self.tested.add(self.subject.scenario, report);
         }
         supervisor.update(Update::Run(self.subject, options, outcome));
+        if self.refused.is_none() && self.subject.refuses(outcome) {
+            self.refused = Some(outcome.clone());
+        }
         self.last_digest = outcome.digest;
         self.is_ended |= report.ends_campaign() && !options.count;
         if let Some(guided) = Guided::of(outcome) {
@@ -612,6 +634,10 @@ impl<'a> Series<'a> {
         let mut facts = CampaignFacts::new(evidence, scenario, judges_harm.then_some(&self.tested));
         (facts.guided, facts.policy) = (guided, options.policy);
         facts.has_only_witnesses = extent == Extent::Witnesses && options.budget.is_some() && lacks_other_seeds;
+        if let Some(refused) = &self.refused {
+            facts.refuse(violated_property(refused, 1));
+            facts.guided.iter_mut().zip(Guided::of(refused)).for_each(|(all, own)| all.routes.extend(own.routes));
+        }
         let result = facts.judge();
         Judged { harm: self.harm.of(&result), result, facts: Some(facts), excused: self.excused, tested: self.tested }
     }

@@ -5,6 +5,7 @@
 use crate::harness::campaigns::{self, CampaignOptions, Seeds, Subject};
 use crate::harness::supervisor::Supervisor;
 use reports::results::{CheckResult, Expectation};
+use scenarios::origin::{Provenance, created_by};
 use scenarios::{Policy, ProfileName, Scenario};
 
 /// The seeds to run. The first one should be enough.
@@ -18,7 +19,8 @@ pub(crate) const PASSED: &str = "Self-test passed: leaselab caught a deliberatel
 
 /// Returns the scenario of the canary. It is not in the catalogue, because its result is of no interest to users.
 pub(crate) fn scenario() -> Scenario {
-    Scenario::parse(NAME, "canary.toml", include_str!("canary.toml")).unwrap_or_else(|error| panic!("{error}"))
+    let parsed = Scenario::parse(NAME, "canary.toml", include_str!("canary.toml"));
+    created_by(Provenance::Canary, parsed.unwrap_or_else(|error| panic!("{error}")))
 }
 
 /// Runs the canary under each of these profiles. A result without the expected violation is unexpected, unless the

@@ -8,7 +8,6 @@ pub(crate) mod campaigns;
 pub(crate) mod canary;
 pub(crate) mod check;
 pub(crate) mod gate;
-pub(crate) mod origin;
 pub(crate) mod renewal;
 pub(crate) mod retest;
 pub(crate) mod stopwatch;

@@ -3,13 +3,15 @@
 
 use super::check::{self, SearchOptions};
 use super::gate::minimum::{GROWTH_MAX, WORLDS_MEMORY};
-use super::origin::is_own;
 use super::supervisor::{Supervisor, Update};
 use crate::misuse::Misuse;
 use model::history::Property;
+use scenarios::acceptance::Acceptance;
+use scenarios::origin::is_own;
+use scenarios::origin::with_text;
 use scenarios::{
-    Case, CheckPlan, Expected, ProfileName, Ruling, RunRequest, SEARCHED, Scenario, Witness, find_witnesses,
-    text_with_count,
+    Case, CheckPlan, Expected, ProfileName, Ruling, RunRequest, SEARCHED, Scenario, Witness, find_failures,
+    find_witnesses, text_with_count,
 };
 use std::ops::Range;
 
@@ -45,7 +47,7 @@ impl Baseline {
             Baseline::Count { new, .. } => text_with_count(file, profile, *new),
             _ => None,
         };
-        Ok(text.map(|text| Scenario::parse(&file.name, &file.file, &text)).transpose()?)
+        Ok(text.map(|text| with_text(file, &text)).transpose()?)
     }
 }
 
@@ -97,7 +99,10 @@ impl Renewal<'_> {
         let expected = scenario.expected(profile);
         let (mut renewed, mut stale) = (expected.witnesses().to_vec(), Vec::new());
         for witness in &mut renewed {
-            let Witness { property, seed: Some(seed) } = *witness else { continue };
+            let Witness { property, seed: Some(seed) } = *witness else {
+                stale.push(witness);
+                continue;
+            };
             let case = Case { wanted: Some(property), ..Case::new(scenario, profile, seed) };
             let outcome = RunRequest::of(&case).go_on(|_| self.supervisor.may_go_on()).run().outcome;
             // Another seed would hide that violation from the gate.
@@ -115,7 +120,10 @@ impl Renewal<'_> {
         let (mut from, go_on) = (self.seeds.start, || self.supervisor.may_begin());
         while !stale.is_empty() && from < self.seeds.end && go_on() {
             let until = self.seeds.end.min(from.saturating_add(SEARCHED.end));
-            let found = find_witnesses(scenario, profile, from..until, self.jobs, &go_on);
+            let found = match Acceptance::of(scenario, profile).record.causes {
+                Some(_) => find_failures((scenario, profile), from..until, self.jobs, &go_on).0,
+                None => find_witnesses(scenario, profile, from..until, self.jobs, &go_on),
+            };
             if let Some((seed, what)) = found.asserted {
                 return Baseline::Unexpected { why: format!("seed {seed}: {what}") };
             }

@@ -3,6 +3,7 @@
 use super::check::{self, SearchOptions};
 use super::supervisor::Supervisor;
 use model::checker::search::Order;
+use scenarios::acceptance::Acceptance;
 use scenarios::{CheckPlan, Claim, EngineUnderTest, Retest, Trace};
 
 /// The world of an outdated trace is searched up to so many states, and with so many bytes.
@@ -36,6 +37,16 @@ pub(crate) fn run(trace: &Trace, engine: &EngineUnderTest, supervisor: &dyn Supe
     }
     others.extend(retest.other.iter().map(|(seed, verdict)| format!("seed {seed}, {verdict}")));
     let mut warnings = Vec::new();
+    if let Some(found) = retest.split_brain.take().filter(|_| retest.run.verdict == Claim::Holds) {
+        let what = format!(
+            "a run of its scenario has a split brain that [expect] does not list: seed {}, {}",
+            found.seed, found.verdict
+        );
+        if Acceptance::of(&trace.scenario, found.profile).is_strict {
+            return (found, vec![format!("The recorded failure was not found, but {what}.")]);
+        }
+        warnings.push(format!("Warning: {what}. That passes only because [run] names no profile."));
+    }
     if retest.is_open(trace) {
         warnings.push(format!("The recorded steps no longer fit the engine. leaselab searched {searched} again, and did not find that failure."));
         warnings.extend(others.iter().map(|other| format!("Warning: that search found another failure: {other}.")));

@@ -18,10 +18,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// How many expeditions a guided search adds to look for a split brain.
 const EXPEDITIONS: u64 = 2;
 
-/// Whether a violation of this rank of harm is a split brain: two owners of a lease, two writers of a volume or of
-/// its group's metadata, or two copies of a machine.
-pub(crate) fn is_split_brain(rank: u8) -> bool {
-    rank <= rule(Property::OneCopy).rank
+fn is_split_brain(rank: u8) -> bool {
+    Property::ALL.iter().map(|property| property.rule()).any(|rule| rule.rank == rank && rule.is_split_brain)
 }
 
 /// Whether a campaign has found a violation, but no split brain, although it was to report any property.
@@ -52,6 +50,19 @@ pub(crate) fn search(
             &CampaignOptions { budget: budget.left(), ..options.clone() },
             supervisor,
         );
+    }
+    // The run of `--seed` has ended at its first violation.
+    if let Seeds::One(seed) = options.seeds
+        && subject.goes_past_expected()
+    {
+        let mut case = Case::new(subject.scenario, subject.profile, seed);
+        options.prepare(&mut case);
+        let whole =
+            RunRequest::of(&case).past(subject.acceptance()).go_on(|_| budget.may_go_on(supervisor)).run().outcome;
+        if subject.refuses(&whole) {
+            facts.refuse(violated_property(&whole, 1));
+            return None;
+        }
     }
     let wanting = |property| CampaignOptions { property: Some(property), count: true, ..options.clone() };
     let run_seed = |seed, property| {
@@ -121,7 +132,7 @@ pub(crate) fn search(
                 .filter(|property| *property != found.property)
                 .map(str::to_owned);
         }
-        facts.further.push(found);
+        if subject.refuses(&outcome) { facts.refuse(found) } else { facts.further.push(found) }
     }
     (!is_split_brain(rank)).then_some(searched)
 }
@@ -148,11 +159,16 @@ fn search_guided(
     let wanted = if subject.scenario.lvm.is_empty() { Property::Exclusion } else { Property::ActiveVolume };
     let options = CampaignOptions { property: Some(wanted), guided: true, count: false, seeds, ..options.clone() };
     let further = campaigns::run(&[subject], &options, supervisor).remove(0).result;
-    let Some(found) = further.violations.iter().find(|found| is_split_brain(found.rank()) || found.is_own_failure())
-    else {
+    let Some(found) = further.violations.iter().find(|found| found.is_split_brain() || found.is_own_failure()) else {
         return Some(further.runs());
     };
     facts.guided.iter_mut().zip(&further.guided).for_each(|(guided, further)| guided.add(further));
-    facts.further.push(found.clone());
+    let is_refused =
+        further.standing == Expectation::Unexpected && subject.goes_past_expected() && subject.acceptance().is_strict;
+    if is_refused {
+        facts.refuse(found.clone())
+    } else {
+        facts.further.push(found.clone())
+    }
     None
 }

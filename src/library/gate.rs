@@ -12,6 +12,7 @@ use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::selection::{self, Kind};
 use crate::settings::SettingOptions;
+use scenarios::ProfileName;
 use std::ops::Range;
 
 /// Tests all that some scenarios say, as `leaselab gate` does. It simulates many seeds under each profile that a scenario
@@ -23,6 +24,7 @@ pub struct Gate {
     settings: Vec<String>,
     depth: Depth,
     seeds: Option<Range<u64>>,
+    profile: Option<ProfileName>,
     jobs: usize,
     derives_worlds: bool,
 }
@@ -31,7 +33,15 @@ impl Gate {
     /// Prepares the deep gate for these files, folders, texts or names.
     pub fn new(sources: impl IntoIterator<Item = impl Into<Source>>) -> Gate {
         let sources = sources.into_iter().map(Into::into).collect();
-        Gate { sources, settings: Vec::new(), depth: Depth::Deep, seeds: None, jobs: cores(), derives_worlds: false }
+        Gate {
+            sources,
+            settings: Vec::new(),
+            depth: Depth::Deep,
+            seeds: None,
+            profile: None,
+            jobs: cores(),
+            derives_worlds: false,
+        }
     }
 
     /// Makes fewer runs, as `--quick` does.
@@ -42,6 +52,11 @@ impl Gate {
     /// Simulates these seeds of each scenario, as `--seeds` does.
     pub fn seeds(self, seeds: Range<u64>) -> Gate {
         Gate { seeds: Some(seeds), ..self }
+    }
+
+    /// Tests each scenario and trace under this profile alone, as `--profile` does.
+    pub fn profile(self, profile: ProfileName) -> Gate {
+        Gate { profile: Some(profile), ..self }
     }
 
     /// Also model-checks each scenario without `[check]`, as [`ModelCheck`](super::ModelCheck) does.
@@ -79,14 +94,18 @@ impl Gate {
         }
         let (given, settings) = (Given::of(&self.sources)?, SettingOptions::parse(&self.settings)?);
         let inputs = Inputs::sort(&given.words, &[])?;
-        let traces = inputs.traces.iter().map(|file| Regression::read(file, None)).collect::<Result<Vec<_>, _>>()?;
+        let traces = inputs
+            .traces
+            .iter()
+            .map(|file| Regression::read(file, None, self.profile))
+            .collect::<Result<Vec<_>, _>>()?;
         let mut scenarios = given.in_memory.clone();
         if !inputs.scenarios.is_empty() {
             scenarios.extend(selection::read(&inputs.scenarios, Kind::Any)?);
         }
         let mut warnings = selection::remarks(&scenarios).chain(inputs.warnings()).collect::<Vec<_>>();
         let invocation = Invocation { settings: settings.value(), ..Invocation::default() };
-        let named = Selection::named(settings.apply(scenarios)?, self.depth);
+        let named = Selection::named(settings.apply(scenarios)?, self.depth).under(self.profile)?;
         let (selection, canary) = (
             Selection { has_settings: invocation.settings.is_some(), derives_worlds: self.derives_worlds, ..named },
             canary::scenario(),

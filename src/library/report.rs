@@ -16,7 +16,7 @@ pub struct Report {
     warnings: Vec<String>,
     /// The description of each thing that keeps the report from being green, the worst first.
     failures: Vec<String>,
-    /// The line about the faults that took effect.
+    /// The lines about the accepted failures, and about the faults that took effect.
     faults: String,
     /// The text of the worst scenario if it has no file, with a request to save it.
     file_to_save: String,
@@ -46,7 +46,7 @@ impl Report {
             results,
             warnings,
             failures,
-            faults: findings.faults(),
+            faults: findings.accepted() + &findings.faults(),
             file_to_save: wrong.first().map_or(String::new(), |worst| given.file_to_save(worst.scenario)),
             trace: wrong.first().and_then(|worst| worst.trace()),
         }

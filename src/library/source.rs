@@ -1,8 +1,8 @@
 //! The forms in which a test names its scenario.
 
-use crate::harness::origin::is_own;
 use crate::misuse::Misuse;
 use scenarios::Scenario;
+use scenarios::origin::{is_own, parse_stored, with_text};
 use std::path::{Path, PathBuf};
 
 /// What to test. You need not name this type, because each of these converts into it:
@@ -87,14 +87,17 @@ impl Given {
                     given.in_memory.push(Scenario::parse(&name, &format!("{name}.toml"), text)?);
                 }
                 Form::Parsed(scenario) => {
-                    let read = Scenario::parse(&scenario.name, &scenario.file, &scenario.text)?;
+                    let read = with_text(scenario, &scenario.text)?;
                     if read != **scenario && Scenario::named(&scenario.name).as_ref() != Some(scenario) {
                         return Err(Misuse::new(format_args!(
                             "{}: expected a scenario that is as its text says, found changed fields. Change the text instead",
                             scenario.file
                         )));
                     }
-                    given.in_memory.push((**scenario).clone());
+                    // A built-in scenario that the caller has renamed is the caller's.
+                    let Scenario { name, file, text, .. } = &**scenario;
+                    let stored = parse_stored(name, file, text)?;
+                    given.in_memory.push(if is_own(&stored) { stored } else { (**scenario).clone() });
                 }
             }
         }

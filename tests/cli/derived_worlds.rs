@@ -155,7 +155,9 @@ fn a_search_that_may_have_missed_two_owners_says_so() {
     assert_misuse(&leaselab_in(&folder, "check all/my.toml --root-causes"), &["expected a [check] part"]);
     let world = "run.profile = 'sanlock_3_8_5'\ncluster.hosts = 2\ncheck = { world = 'ballots', acquires = 2 }\n\
                  disk.sector = 4096\nfaults.torn = {}\nresource = [{ num_hosts = 2 }]\nexpect.sanlock_3_8_5 = 'violated I-AGREE'";
-    assert_has(&run(&desk("lesser", world), "gate all", 0), &["To search on for two owners"]);
+    assert_has(&run(&desk("lesser", world), "gate all", 1), &["Two hosts owned the same lease"]);
+    let without_profile = desk("lesser", &world.replace("run.profile = 'sanlock_3_8_5'", ""));
+    assert_has(&run(&without_profile, "gate all --profile sanlock_3_8_5", 0), &["To search on for two owners"]);
 }
 
 #[test]

@@ -1,7 +1,9 @@
 //! Tests the program `leaselab` as users run it, and the manual that describes it.
 
+mod accepted;
 mod advice;
 mod anonymise;
+mod assumptions;
 mod book;
 mod carried_out;
 mod check;
@@ -27,6 +29,7 @@ mod gate_baseline;
 mod general;
 mod generated;
 mod guided;
+mod hard_cases;
 mod harm;
 mod harness;
 mod help;

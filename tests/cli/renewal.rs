@@ -54,7 +54,7 @@ fn a_new_or_a_lost_violation_changes_no_file() {
         (WORLD.replace("unique", "# unique") + "[expect]\nhardened = 'violated I-EX'", "found that it holds"),
         (
             read(&root().join("examples/three-faults.toml"))
-                .replace("I-EX = 28, I-AGREE = 34, I-PROG = 95, I-ANS = 333", "I-AGREE = 0"),
+                .replace("sanlock_3_8_5 = {", "sanlock_3_8_5 = { I-AGREE = 0 } #"),
             " fails with I-",
         ),
         (expecting("I-INDEX = 0"), "seed 0 now fails with I-EX"),
@@ -64,4 +64,11 @@ fn a_new_or_a_lost_violation_changes_no_file() {
         assert_has(&run(&folder, "expect . --renew --seeds 9", 1), &[reason, "No file was changed."]);
         assert_eq!([read(&folder.join("a.toml")), read(&folder.join("b.toml"))], [WORLD, &text]);
     }
+}
+
+#[test]
+fn a_lost_violation_without_a_seed_is_not_renewed() {
+    let text = "run = { profile = 'sanlock_3_8_5', duration = '60s' }\nexpect.sanlock_3_8_5 = 'violated I-INDEX'\n";
+    let folder = desk("seedless", &[("my.toml", text)]);
+    assert_has(&run(&folder, "expect my.toml --renew --seeds 2", 1), &["no seed in 0..2 violates I-INDEX"]);
 }

@@ -22,7 +22,7 @@ fn the_usual_answers_are_short_and_say_why_they_pass() {
         ("check known.toml", 0, 35, expected),
         ("check check-ballots-2", 0, 16, "Not tested."),
         ("gate vm.toml --quick --seeds 6", 0, 9, forbid),
-        ("gate known.toml --quick --seeds 6", 0, 7, "passes because [expect] lists it"),
+        ("gate known.toml --quick --seeds 6", 0, 12, "passes because [expect] lists it"),
         ("gate new.toml --quick", 1, 28, "What to do."),
     ] {
         let text = run(&folder, call, status);

@@ -179,7 +179,8 @@ fn advice_does_not_repeat_a_tune_whose_answer_is_in_the_file() {
     std::fs::write(folder.join("o.toml"), file.replace("[expect]", "[expect]\nmax_downtime = \"90s\""))
         .expect("it can be written");
     check(&run(&folder, "simulate o.toml --seed 0", 1), &[], &["leaselab tune"]);
-    std::fs::write(folder.join("o.toml"), file).expect("it can be written");
+    // With oVirt's threads, a hard mount gives two writers instead of a reset.
+    std::fs::write(folder.join("o.toml"), file.replace("threads", "native")).expect("it can be written");
     check(
         &run(&folder, "simulate o.toml --seed 0 --set hard=true", 1),
         &["You have set hard=true with --set", "Use the settings in the scenario's file"],

@@ -51,6 +51,11 @@ fn what_was_mended_stays_mended() {
         let replayed = replay(&trace, &trace.case(), &mut ());
         // An I/O whose actions were skipped hangs, which may violate any invariant.
         assert!(replayed.verdict.holds() || replayed.skipped > 0, "{file}: {}", replayed.verdict);
+        if !replayed.verdict.holds() {
+            let mut whole = trace.clone();
+            (whole.verdict, whole.wanted) = (Claim::Holds, None);
+            assert_eq!(Retest::of(&whole, &EngineUnderTest::Recorded, &|| true).run.verdict, Claim::Holds, "{file}");
+        }
         let left = Cell::new(depth(30, u64::MAX));
         let go_on = || left.replace(left.get().saturating_sub(1)) > 0;
         assert_eq!(Retest::of(&trace, &EngineUnderTest::Recorded, &go_on).run.verdict, Claim::Holds, "{file}");

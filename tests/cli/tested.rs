@@ -221,7 +221,8 @@ fn forbidden_harm_hides_no_split_brain_in_any_form() {
         assert!(read(&folder.join(file)).contains("violated I-ONE"), "{file}");
     }
     assert!(read(&folder.join("p.html")).contains("<h1>Two copies of web"));
-    run(&folder, "expect my.toml --seeds 2", 0);
+    assert!(run(&folder, "expect my.toml --seeds 2", 0).contains("Two copies of a VM"));
+    crate::accepted::edit(&folder, |text| text.replace("I-ONE = 0, ", "").replace("I-ONE = 1, ", ""));
     let red = run(&folder, "gate my.toml --quick --seeds 6", 1);
     assert!(red.contains("Two copies of web") && !red.contains("vm1 was killed on"), "{red}");
 }

@@ -2,7 +2,7 @@
 
 use crate::support::{folder, json, leaselab_in, printed, read, root, unwrapped};
 use model::{Event, Instant, Sink};
-use scenarios::{Case, ProfileName, RunReport, RunRequest, Scenario};
+use scenarios::{Case, ProfileName, RunReport, RunRequest};
 use std::path::{Path, PathBuf};
 
 fn sample(name: &str) -> String {
@@ -32,7 +32,7 @@ impl Sink for Events {
 }
 
 fn run_as(name: &str, text: &str) -> (RunReport, Events) {
-    let scenario = Scenario::parse(name, name, text).unwrap_or_else(|bad| panic!("{bad}"));
+    let scenario = scenarios::origin::parse_stored(name, name, text).unwrap_or_else(|bad| panic!("{bad}"));
     let mut events = Events::default();
     (RunRequest::of(&Case::new(&scenario, ProfileName::Sanlock385, 0)).sink(&mut events).run(), events)
 }

@@ -7,10 +7,10 @@ use crate::event::Event;
 use crate::instant::Instant;
 use crate::setup::{Host, IndexSetup, LockspaceIx, Setup};
 use lease_core::api::{DiskId, Place};
-use sim_disk::{IoId, Landing, Sampling};
+use sim_disk::{Disk, IoId, Landing, Op, Sampling};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Whether the event changes a disk in another way than a daemon has asked for, or falsifies what is read from it.
+/// Whether the event may change a disk in another way than a daemon has asked for, or falsify what is read from it.
 #[inline(always)]
 pub(super) fn is_damage(event: &Event) -> bool {
     matches!(
@@ -29,6 +29,13 @@ pub(super) fn is_damage(event: &Event) -> bool {
                 | Action::Edit { .. }
         )
     )
+}
+
+/// Whether a write of one sector is torn behind both the old and the new record, so that the sector holds one of them.
+fn leaves_record_intact(disk: &Disk, io: IoId, torn_at: u64) -> bool {
+    let Ok(Op::Write { start, runs }) = disk.io(io).map(|io| io.op()) else { return false };
+    let ends_before = |sector: &[u8]| sector.iter().skip(torn_at as usize).all(|byte| *byte == 0);
+    matches!(&runs[..], [(1, new)] if ends_before(new)) && ends_before(disk.platter().sector(*start))
 }
 
 /// The damaged parts of the disks. They stay so to the end of the run.
@@ -64,6 +71,11 @@ impl Damage {
             Event::Chosen(Action::Sample { disk, io, sampling: Sampling::Stale { from, count, .. } }) => {
                 mark(disk, (sectors_of(disk, io).0 + from, count));
             }
+            Event::Chosen(Action::Land {
+                disk,
+                io,
+                landing: Landing::Torn { bytes } | Landing::TornTail { bytes },
+            }) if leaves_record_intact(&facts.disks[usize::from(disk.0)], io, bytes) => {}
             Event::Chosen(Action::Land { disk, io, landing }) => {
                 let (first, count) = sectors_of(disk, io);
                 mark(disk, (first, count));

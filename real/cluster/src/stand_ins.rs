@@ -1,6 +1,7 @@
 //! Replaces the VMs of a scenario by *stand-ins*: programs that hold their leases and write. No manager starts them again.
 
 use scenarios::Scenario;
+use scenarios::origin::with_text;
 use toml::{Table, Value};
 
 /// The tables that only VMs need.
@@ -43,6 +44,6 @@ pub(crate) fn replace_vms(scenario: &Scenario) -> Result<Scenario, String> {
         events.extend([spawn.into(), acquire.into()]);
     }
     file.insert("event".to_owned(), events.into());
-    let replaced = Scenario::parse(&scenario.name, &scenario.file, &file.to_string());
+    let replaced = with_text(scenario, &file.to_string());
     replaced.map_err(|bad| format!("{}: with a program in place of each VM: {}", scenario.file, bad.what))
 }

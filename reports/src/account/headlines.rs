@@ -3,15 +3,22 @@
 use super::{Names, Phrase, Subject};
 use model::history::{Symptom, Violation};
 
-/// Returns the headline of a violation, without a full stop.
+/// From this many microseconds on, latency may be what blocks a lease.
+pub(super) const SLOW: u64 = 1_000_000;
+
+/// Returns the headline of a violation, without a full stop. `latency` is the longest of its scenario, in microseconds.
 // The lint names a new symptom that has no headline yet.
 #[warn(clippy::wildcard_enum_match_arm)]
-pub(super) fn headline(violation: &Violation, names: Names<'_>) -> String {
+pub(super) fn headline(violation: &Violation, names: Names<'_>, latency: u64) -> String {
     // `{host:#}` and `{subject:#}` write these names for the beginning of a sentence.
     let host = violation.actor.map_or(Phrase::general("a host"), |host| names.host(host));
     let subject = violation.subject.map_or(Phrase::general("a lease"), |subject| names.subject(subject));
     let guarded =
         if let Some(Subject::Lease(lock)) = violation.subject { names.guarded(lock) } else { subject.clone() };
+    let when_blocked = match latency {
+        ..SLOW => "after everything was repaired".to_owned(),
+        slow => format!("while the latency was up to {} s", slow as f64 / 1e6),
+    };
     match violation.symptom {
         Symptom::TwoOwnersOnTwoHosts => "Two hosts owned the same lease".to_owned(),
         Symptom::TwoOwnersOnOneHost => format!("Two programs on {host} owned the same lease"),
@@ -34,9 +41,9 @@ pub(super) fn headline(violation: &Violation, names: Names<'_>) -> String {
         Symptom::ForeignSectorWritten => format!("{host:#} wrote where it must not write"),
         Symptom::TwoWritesToOneSector => format!("{host:#} had two writes to one sector in flight"),
         Symptom::UsedTwiceAtOnce => format!("{host:#} did twice at once what may run only once"),
-        Symptom::LeaseStaysBlocked => format!("{subject:#} stayed blocked after everything was repaired"),
+        Symptom::LeaseStaysBlocked => format!("{subject:#} stayed blocked {when_blocked}"),
         Symptom::OutbidWithoutRival => format!("{host:#} could not get a lease for which no other host competed"),
-        Symptom::ClusterStaysBlocked => "The cluster was still blocked after everything was repaired".to_owned(),
+        Symptom::ClusterStaysBlocked => format!("The cluster was still blocked {when_blocked}"),
         Symptom::RequestUnanswered => format!("A request to sanlock on {host} was not answered in time"),
         Symptom::HealthyHostReset => format!("{host:#} was reset although nothing was wrong with it"),
         Symptom::DaemonKillsItself => format!("sanlock on {host} killed itself"),

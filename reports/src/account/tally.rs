@@ -53,9 +53,7 @@ impl Harm {
     /// Whether two hosts owned or changed one thing. A late write or old memory does that without any time in which
     /// both had it.
     pub(crate) fn has_split_brain(&self) -> bool {
-        use Property::{ActiveVolume, Exclusion, GroupMetadata, Image, OneCopy, PoolManager, Volume};
-        let rules = [Exclusion, ActiveVolume, GroupMetadata, OneCopy, Image, PoolManager, Volume];
-        self.two_owners > 0 || self.written_twice > 0 || rules.iter().any(|rule| self.violated.contains(rule))
+        self.two_owners > 0 || self.written_twice > 0 || self.violated.iter().any(|it| it.rule().is_split_brain)
     }
 }
 

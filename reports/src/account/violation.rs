@@ -6,7 +6,7 @@ mod volumes;
 
 use super::ballots::Failure;
 use super::facts::{Fact, Kind, Role};
-use super::headlines::headline;
+use super::headlines::{SLOW, headline};
 use super::observer::RunRecord;
 use super::periods::{Outage, Overlap};
 use super::steps::{Focus, add_faults, causes};
@@ -77,7 +77,8 @@ pub(super) fn finding(
     failed_ballot: Option<&Failure<'_>>,
 ) -> Finding {
     let (names, at) = (Names(&case.setup), violation.at);
-    let (rule, subject, headline) = (rule(violation.property), violation.subject, headline(violation, names));
+    let (rule, subject, headline) =
+        (rule(violation.property), violation.subject, headline(violation, names, case.scenario.latency.high));
     let mut hosts = violation.hosts.clone();
     hosts.dedup();
 
@@ -128,6 +129,18 @@ pub(super) fn finding(
              away, to test whether the cluster recovers. To leave that test out, set heal = false under [run].",
             record.clock.time(healed_at)
         ));
+    }
+    if matches!(violation.symptom, Symptom::LeaseStaysBlocked | Symptom::ClusterStaysBlocked)
+        && case.scenario.latency.high >= SLOW
+    {
+        let io_timeout = case.setup.longest_io_timeout();
+        let times_out = case.scenario.latency.high > io_timeout * 1_000_000;
+        let effect = if times_out {
+            format!(", and each I/O beyond the io_timeout of {io_timeout} s fails")
+        } else {
+            String::new()
+        };
+        finding.lead.push(format!("The latency under [faults] is not repaired{effect}."));
     }
     if case.scenario.incident.is_some() {
         finding

@@ -114,13 +114,16 @@ impl CampaignFacts<'_> {
         let why = self.reason(ruling, &gaps, share);
         let (expected, expected_properties) = expected_result(campaign.expected);
         let violations = [&campaign.breaches[..], &self.further].concat();
+        let has_own_failure = violations.iter().any(ViolatedProperty::is_own_failure);
+        let refused = self.refused.iter().find(|found| found.is_split_brain() && !has_own_failure);
         let (described, doubt) = match ruling {
             Ruling::NotExercised => (None, gaps.doubts.first()),
-            _ => (described(&violations, campaign.expected), None),
+            _ if refused.is_some() => (refused, None),
+            _ => (described(&violations, campaign.expected, |found| self.is_unexpected(found)), None),
         };
         let single_seed = (campaign.extent == Extent::OneSeed).then_some(campaign.first_seed);
         CheckResult {
-            advice: campaign.advice(),
+            advice: self.advice(),
             sanlock: self.sanlock.clone(),
             scenario: campaign.scenario.to_owned(),
             profile: campaign.profile,
@@ -146,16 +149,24 @@ impl CampaignFacts<'_> {
         }
     }
 
+    fn is_unexpected(&self, found: &ViolatedProperty) -> bool {
+        let first = found.first_property();
+        let is_named =
+            self.campaign.expected.names(first) || Property::from_id(first).is_some_and(|it| self.acceptance.names(it));
+        !is_named || self.refused.contains(found)
+    }
+
     fn violations(&self) -> Violations {
         let campaign = &self.campaign;
-        let is_unnamed = |found: &ViolatedProperty| !campaign.expected.names(found.first_property());
+        let is_unnamed = |found: &ViolatedProperty| self.is_unexpected(found);
         // The exit status of released versions follows the first violation, unless the file names its profile.
         let counts = |found: &ViolatedProperty| found.is_own_failure() || self.names_profile && is_unnamed(found);
-        if campaign.breaches.iter().any(is_unnamed) || self.further.iter().any(counts) {
+        if campaign.breaches.iter().any(is_unnamed) || self.further.iter().any(counts) || !self.refused.is_empty() {
             Violations::Unexpected
         } else if campaign.breaches.is_empty() {
             Violations::None
-        } else if campaign.missing_violations().is_empty() {
+        } else if campaign.missing_violations().is_empty() || self.acceptance.record.causes.is_some() {
+            // What `expect` has recorded is accepted, not demanded. Any edit of the file can lose a rare violation.
             Violations::Expected
         } else {
             Violations::PartOfExpected
@@ -172,8 +183,13 @@ impl CampaignFacts<'_> {
             return why;
         }
         let mut why = match campaign.breaches.is_empty() {
-            true => campaign.reason_without_violation(share, self.guided.as_ref(), &gaps.never_happened),
-            false => campaign.reason_with_violations(share),
+            true => campaign.reason_without_violation(
+                share,
+                self.guided.as_ref(),
+                &gaps.never_happened,
+                &self.advice_words(),
+            ),
+            false => self.reason_with_violations(share),
         };
         if ruling == Ruling::Unfinished && self.has_only_witnesses {
             why.insert_str(0, "not decided: the budget was spent on the seeds under [expect], and no other has run; ");
@@ -189,34 +205,63 @@ impl CampaignFacts<'_> {
         }
         why
     }
-}
 
-impl CampaignEvidence<'_> {
     fn reason_with_violations(&self, share: Option<Share>) -> String {
         let found = self
+            .campaign
             .breaches
             .iter()
-            .map(|breach| self.describe_violation(breach, share.is_some()))
+            .map(|breach| self.campaign.describe_violation(breach, share.is_some()))
             .collect::<Vec<_>>()
             .join("; ");
         let found = found + &share.map_or(String::new(), |share| format!("; {}", share.words()));
-        let unexpected = self.breaches.iter().filter(|breach| !self.expected.names(breach.first_property()));
+        let unexpected = self.campaign.breaches.iter().filter(|breach| self.is_unexpected(breach));
         let unexpected = unexpected.map(|breach| breach.property.as_str()).collect::<Vec<_>>();
         let advice = self.advice_words();
         if !unexpected.is_empty() {
-            let expected = match self.expected {
-                Expected::Violated(_) => format!("expected {}, found {}: ", self.expected, unexpected.join(", ")),
+            let expected = match self.campaign.expected {
+                Expected::Violated(_) => {
+                    format!("expected {}, found {}: ", self.campaign.expected, unexpected.join(", "))
+                }
                 Expected::Holds | Expected::HoldsWithinBound => String::new(),
             };
             return format!("{expected}{found}{advice}");
         }
-        let missing = self.missing_violations();
+        let missing = self.campaign.missing_violations();
         if !missing.is_empty() {
             return format!("expected {} as well, found only: {found}{advice}", missing.join(", "));
         }
         format!("found, as expected: {found}{advice}")
     }
 
+    /// Returns what the `[expect]` part of the scenario file needs to fit the violations. `None` if that part fits, or
+    /// if no scenario may expect what was found.
+    fn advice(&self) -> Option<WitnessAdvice> {
+        // The violations that `[expect]` does not name. Without any, only stale witnesses need advice.
+        let mut unnamed =
+            self.campaign.breaches.iter().chain(&self.refused).filter(|breach| self.is_unexpected(breach)).peekable();
+        if unnamed.peek().is_none() {
+            return (!self.campaign.stale.is_empty()).then(|| WitnessAdvice::Stale(self.campaign.stale.clone()));
+        }
+        // A scenario may never expect a failed assertion, nor a violation under `hardened` within the fault model.
+        let may_be_expected =
+            self.campaign.profile != ProfileName::Hardened.id() || !self.campaign.limits.within_fault_model;
+        // Of the later violations of a run, `expect` writes only those that a file can refuse.
+        (may_be_expected
+            && unnamed.all(|breach| {
+                Property::from_id(&breach.property).is_some()
+                    && (breach.after.is_none() || self.refused.contains(breach))
+            }))
+        .then_some(WitnessAdvice::Unnamed)
+    }
+
+    /// Returns the advice about the scenario file as the end of a sentence. Empty if there is none.
+    fn advice_words(&self) -> String {
+        self.advice().map_or(String::new(), |advice| advice.words())
+    }
+}
+
+impl CampaignEvidence<'_> {
     /// Says what happened in a violation, and which other property its run had violated before. If the campaign has
     /// found several properties violated and its seeds are a sample, adds the share of seeds that violate the property
     /// of `breach`.
@@ -238,33 +283,12 @@ impl CampaignEvidence<'_> {
         expected.filter(|id| looked_for && self.breaches.iter().all(|breach| breach.property != *id)).collect()
     }
 
-    /// Returns what the `[expect]` part of the scenario file needs to fit the violations. `None` if that part fits, or
-    /// if no scenario may expect what was found.
-    fn advice(&self) -> Option<WitnessAdvice> {
-        // The violations that `[expect]` does not name. Without any, only stale witnesses need advice.
-        let mut unnamed =
-            self.breaches.iter().filter(|breach| !self.expected.names(breach.first_property())).peekable();
-        if unnamed.peek().is_none() {
-            return (!self.stale.is_empty()).then(|| WitnessAdvice::Stale(self.stale.clone()));
-        }
-        // A scenario may never expect a failed assertion, nor a violation under `hardened` within the fault model.
-        let may_be_expected = self.profile != ProfileName::Hardened.id() || !self.limits.within_fault_model;
-        // `expect` writes only the first violation of a run.
-        (may_be_expected
-            && unnamed.all(|breach| Property::from_id(&breach.property).is_some() && breach.after.is_none()))
-        .then_some(WitnessAdvice::Unnamed)
-    }
-
-    /// Returns the advice about the scenario file as the end of a sentence. Empty if there is none.
-    fn advice_words(&self) -> String {
-        self.advice().map_or(String::new(), |advice| advice.words())
-    }
-
     fn reason_without_violation(
         &self,
         share: Option<Share>,
         guided: Option<&Guided>,
         not_exercised: &[String],
+        advice: &str,
     ) -> String {
         let guided_runs = guided.map(|guided| counted(guided.runs, "guided run"));
         let confidence_words = share.map(|share| share.words()).or(guided_runs.clone()).unwrap_or_default();
@@ -279,7 +303,7 @@ impl CampaignEvidence<'_> {
         }
         let seen = match self.extent {
             Extent::OneSeed => format!("no violation with seed {}", self.first_seed),
-            Extent::Witnesses => format!("no violation in {} seeds{}", self.counts.seeds, self.advice_words()),
+            Extent::Witnesses => format!("no violation in {} seeds{advice}", self.counts.seeds),
             _ => format!("no violation in {confidence_words}"),
         };
         match (self.expected, self.extent) {

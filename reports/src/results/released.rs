@@ -26,7 +26,8 @@ impl CheckResult {
             self.standing = Expectation::Unexpected;
         }
         self.violations.push(found);
-        let described = described(&self.violations, expected).expect("there is a violation");
+        let described = described(&self.violations, expected, |found| !expected.names(found.first_property()))
+            .expect("there is a violation");
         (self.property, self.seed) = (Some(described.property.clone()), Some(described.seed));
     }
 }

@@ -53,10 +53,6 @@ pub(super) fn file_named(name: &str) -> Option<Scenario> {
     text_of(name).map(|text| parse_file(name, text))
 }
 
-pub(super) fn has_file_named(name: &str) -> bool {
-    text_of(name).is_some()
-}
-
 /// Whether there is a file with the name and the text of this scenario.
 pub(super) fn has_file_of(scenario: &Scenario) -> bool {
     // Reading a file may change its typography, which makes it no other file.

@@ -8,6 +8,7 @@ mod lines;
 
 use crate::cluster::HostPlan;
 use crate::faults::Fault;
+use crate::origin::with_text;
 use crate::profile::ProfileName;
 use crate::scenario::Scenario;
 use crate::strays::LANDS;
@@ -135,7 +136,7 @@ impl Source<'_> {
             let mut table = self.cluster(shape);
             table.insert("faults".to_owned(), self.faults(is_wanted).into());
             let text = format!("# A world that leaselab has derived from a scenario.\n{table}");
-            Scenario::parse(&self.scenario.name, &self.scenario.file, &text).map_err(|error| error.what)
+            with_text(self.scenario, &text).map_err(|error| error.what)
         };
         let all = with_faults(&|fault| {
             !fault.is_about_vms() && !fault.is_about_lvm() && (self.scenario.beyond || !fault.beyond())

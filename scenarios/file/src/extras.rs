@@ -1,8 +1,10 @@
 //! The facts of a scenario file for which the released types have no field. `Scenario` can get none. But programs cannot
 //! name the type of the manager's settings, so the reader stores these facts there. Only `extras_of` reads them.
 
+use crate::accepted::Accepted;
 use crate::forbidden::Forbidden;
 use crate::mount::Mount;
+use crate::profile::ProfileName;
 use crate::random::Range;
 use crate::site::SiteTable;
 use model::checker::contender::ContenderPlan;
@@ -12,6 +14,11 @@ use sim_disk::Ending;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Extras {
+    pub(crate) provenance: Provenance,
+    /// Whether options have changed the text since the scenario was created.
+    pub(crate) is_changed: bool,
+    /// By the number of each profile whose result `[expect]` states as a table.
+    pub(crate) accepted: ByIndex<Accepted, { ProfileName::EVERY.len() }>,
     /// Whether processes send their requests about leases on their registered connections, and not on second ones.
     pub asks_on_registered: bool,
     /// Whether a process asks for no lease after a join until all joined hosts list its host in `host_status`.
@@ -37,6 +44,20 @@ pub struct Extras {
     pub io_timeouts: ByIndex<u8, LOCKSPACES_MAX>,
     /// The keys of each event with `slow-io`, in the order of the script.
     pub slow_periods: ByIndex<SlowPeriod, SLOW_PERIODS_MAX>,
+}
+
+/// Who has created a scenario. It decides how much a gate tests, and never what a fault does.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub enum Provenance {
+    #[default]
+    User,
+    /// The catalogue, with its variants.
+    Catalogue,
+    /// The generator of scenarios and worlds, with its templates.
+    Generated,
+    Sequence,
+    Canary,
 }
 
 pub const SLOW_PERIODS_MAX: usize = 16;

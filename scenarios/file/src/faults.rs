@@ -475,6 +475,9 @@ impl FaultPlan {
             // `fraction`, in units of 2^-32, says where in its range the rate lies.
             let width = u128::from(wish.rate.high - wish.rate.low);
             let mut rate = wish.rate.low + ((width * u128::from(fraction)) >> 32) as u64;
+            if let Some(is_high) = dice.hard_end() {
+                rate = if is_high { wish.rate.high } else { wish.rate.low };
+            }
             if swarm {
                 // Some bugs only show if few faults happen often, and others only if many faults happen rarely.
                 rate = match rate_variant {

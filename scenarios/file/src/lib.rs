@@ -11,6 +11,8 @@
 // A comment that only repeats a name would add nothing.
 #![allow(missing_docs)]
 
+pub mod acceptance;
+pub mod accepted;
 pub mod behaviours;
 pub mod capability;
 pub mod catalogue;
@@ -24,6 +26,7 @@ pub mod extras;
 pub mod faults;
 pub mod forbidden;
 pub mod formula;
+pub mod hard_cases;
 pub mod incident;
 pub mod known;
 pub mod language;

@@ -6,7 +6,7 @@
 
 use crate::durations::LONGEST;
 use crate::faults::Fault;
-use crate::origin::is_users;
+use crate::origin::is_own;
 use crate::random::Range;
 use crate::scenario::{Anchor, Command, Moment, Scenario, ScriptedEvent};
 use crate::vms::VmCommand;
@@ -61,7 +61,7 @@ fn time_limits(scenario: &Scenario) -> impl Iterator<Item = Range> {
 
 /// Whether the file has a limit on harm, or is a user's and has one on time.
 pub fn has_limits(scenario: &Scenario) -> bool {
-    scenario.limits_harm() || time_limits(scenario).next().is_some() && is_users(scenario)
+    scenario.limits_harm() || time_limits(scenario).next().is_some() && is_own(scenario)
 }
 
 pub(crate) fn moving_faults(scenario: &Scenario) -> impl Iterator<Item = &ScriptedEvent> {

@@ -1,33 +1,56 @@
-//! Distinguishes users' scenarios from those that come with leaselab, whose runs are pinned by digests and witnesses.
+//! Reads and passes on the [`Provenance`] of a scenario.
 
-use crate::catalogue::has_file_named;
-use crate::scenario::Scenario;
+pub use crate::extras::Provenance;
 
-/// Whether a name has the form of a generated scenario's or a sequence's.
-fn is_of_series(name: &str) -> bool {
-    match name.split_once('-') {
-        Some(("generated" | "generated5", seed)) => seed.parse::<u64>().is_ok(),
-        Some(("sequence", steps)) => {
-            matches!(steps.split('+').next().map(|kind| kind.trim_end_matches("-no-timeout")), Some("classic" | "caw"))
-        }
-        _ => false,
+use crate::reader::BadScenario;
+use crate::scenario::{Scenario, extras_of};
+
+pub fn provenance(scenario: &Scenario) -> Provenance {
+    extras_of(scenario).provenance
+}
+
+pub fn is_own(scenario: &Scenario) -> bool {
+    provenance(scenario) == Provenance::User
+}
+
+/// Whether options have changed the text of a built-in scenario.
+pub fn is_changed(scenario: &Scenario) -> bool {
+    extras_of(scenario).is_changed
+}
+
+/// Whether a scenario to simulate is a generated one, or their template.
+pub fn is_generated(scenario: &Scenario) -> bool {
+    provenance(scenario) == Provenance::Generated && scenario.check.is_none()
+}
+
+pub fn created_by(provenance: Provenance, mut scenario: Scenario) -> Scenario {
+    scenario.manager.settings.extras.provenance = provenance;
+    scenario
+}
+
+/// Parses another text of a scenario, which keeps its name, its file and its provenance.
+pub fn with_text(scenario: &Scenario, text: &str) -> Result<Scenario, BadScenario> {
+    let mut new = Scenario::parse_as(provenance(scenario), &scenario.name, &scenario.file, text)?;
+    // A user's scenario has no original, and must equal the one that is parsed from its text.
+    new.manager.settings.extras.is_changed = !is_own(scenario) && (is_changed(scenario) || new.text != scenario.text);
+    Ok(new)
+}
+
+/// Parses a scenario from a trace, a part of a campaign or another leaselab. These formats have no provenance, so this
+/// function alone infers one from a name.
+pub fn parse_stored(name: &str, file: &str, text: &str) -> Result<Scenario, BadScenario> {
+    let scenario = Scenario::parse(name, file, text)?;
+    if let Some(original) = is_own(&scenario).then(|| Scenario::named(name)).flatten().filter(|it| it.file == file) {
+        return with_text(&original, text);
     }
-}
-
-/// Whether a scenario is none of the catalogue, no variant, no sequence, and not generated. Options change the text of
-/// such a scenario but not its file, and a trace changes its file but not its text.
-pub fn is_users(scenario: &Scenario) -> bool {
-    let Scenario { name, file, .. } = scenario;
-    let has_file_of_catalogue = *file == format!("catalog/{name}.toml") && has_file_named(name);
-    !(has_file_of_catalogue || has_pinned_runs(scenario))
-}
-
-/// Whether a scenario is a variant, a sequence, generated, or one of the catalogue whose text no option has changed.
-pub fn has_pinned_runs(scenario: &Scenario) -> bool {
-    let Scenario { name, file, .. } = scenario;
-    // The shrinker names its drafts like files.
-    let is_file = file.ends_with(".toml") && !name.ends_with("-small");
-    let is_of_series = is_of_series(name.trim_end_matches("-small")) && !is_file;
-    let is_variant = name == file && name.contains('+');
-    is_of_series || is_variant || scenario.is_in_catalogue()
+    let is_number = |word: &str| word.trim_start_matches("world-").parse::<u64>().is_ok();
+    let has_kind = |steps: &str| {
+        matches!(steps.split('+').next().map(|it| it.trim_end_matches("-no-timeout")), Some("classic" | "caw"))
+    };
+    Ok(match name.split_once('-').unwrap_or((name, "0")) {
+        _ if file.ends_with(".toml") => scenario,
+        ("generated" | "generated5", seed) if is_number(seed) => created_by(Provenance::Generated, scenario),
+        ("sequence", steps) if has_kind(steps) => created_by(Provenance::Sequence, scenario),
+        _ => scenario,
+    })
 }

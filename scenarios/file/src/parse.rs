@@ -38,6 +38,7 @@ mod areas;
 mod cast;
 mod created;
 mod events;
+mod expect;
 mod hosts;
 mod keys;
 mod lvm;
@@ -48,24 +49,22 @@ mod script;
 use crate::behaviours::Behaviours;
 use crate::check::{CheckPlan, check_contender_cluster};
 use crate::cluster::HostPlan;
-use crate::extras::Extras;
+use crate::extras::{Extras, Provenance};
 use crate::faults::{Fault, FaultWish, Mix, PerFault, Trigger, current_name};
-use crate::forbidden::Forbidden;
 use crate::incident::{IncidentClock, LoggedOutage};
-use crate::known::KNOWN_BUGS;
 use crate::lvm::LvmPlan;
 use crate::nearest::{hint_for_guess, nearest};
+use crate::origin::created_by;
 use crate::profile::ProfileName;
 use crate::random::Range;
 use crate::reader::{BadScenario, Located, MistakeKind, Names, Reader, Source, line_ends};
 use crate::records::RecordPlan;
-use crate::scenario::{Expected, RunPlan, Scenario, Style, Witness, Workload, needs_sanlock_5, possible_profiles};
+use crate::scenario::{Expected, RunPlan, Scenario, Style, Workload, needs_sanlock_5, possible_profiles};
 use crate::site::SiteTable;
 use crate::vms;
 use crate::{language, released, typography};
 use cast::{Cast, Plans};
 use lease_core::format::XleasesIndex;
-use model::history::Property;
 use model::limits::Budget;
 use model::setup::{Host, HostSet};
 pub use script::parse_hex;
@@ -105,6 +104,11 @@ impl Scenario {
     ///
     /// Returns one line that states the place, what was expected and what was found.
     pub fn parse(name: &str, file: &str, text: &str) -> Result<Scenario, BadScenario> {
+        let scenario = Scenario::parse_as(Provenance::User, name, file, text)?;
+        Ok(if scenario.is_in_catalogue() { created_by(Provenance::Catalogue, scenario) } else { scenario })
+    }
+
+    pub(crate) fn parse_as(provenance: Provenance, name: &str, file: &str, text: &str) -> Read<Scenario> {
         let unfenced = typography::without_fence(text);
         let plain = typography::plain(&unfenced);
         let document = toml::de::DeTable::parse(&plain).ok().map(toml::Spanned::into_inner);
@@ -119,7 +123,7 @@ impl Scenario {
         }
         let story = opening_comment(text);
         let mut reader = Reader::file(source, document)?;
-        let mut scenario = read_scenario(&mut reader, name, file, text, story)?;
+        let mut scenario = created_by(provenance, read_scenario(&mut reader, name, file, text, story)?);
         crate::world::faults::add_all(&mut scenario);
         reader.finish()?;
         // Traces and parts of campaigns contain the text and are compared by it, so the stored text is the one before
@@ -141,12 +145,13 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
 
     // Read `[expect]` first: it states whether the scenario leaves the fault model, and other tables may then contain
     // more values.
-    let expect = reader.table("expect", |table| read_expect_table(table, has_check, has_vms))?;
+    let mut extras = Extras::default();
+    let expect = reader.table("expect", |table| expect::read(table, has_check, has_vms, &mut extras))?;
     let beyond = expect.beyond;
 
     // The state space comes next, because it also changes what other tables may contain.
     let mut manager = reader.table("manager", vms::read_manager)?;
-    let mut extras = Extras { forbidden: expect.forbidden, ..Extras::default() };
+    extras.forbidden = expect.forbidden;
     let mut check = match has_check {
         true => Some(
             reader.table("check", |table| Ok((table.at(), CheckPlan::read(table, beyond, &manager, &mut extras)?)))?,
@@ -339,21 +344,6 @@ struct Allowances {
     shared_host_ids: bool,
 }
 
-/// The contents of `[expect]`. [`Scenario`] describes the fields.
-struct ExpectTable {
-    beyond: bool,
-    bugs: Vec<String>,
-    /// This field and the next three: the expected result under each profile.
-    sanlock: Expected,
-    sanlock_5_1: Option<Expected>,
-    hardened: Expected,
-    without_leases: Expected,
-    pinned: Vec<u64>,
-    forbidden: Forbidden,
-    /// The labels of hosts, which are not yet known when this table is read.
-    kills_allowed_on: Vec<Located<String>>,
-}
-
 /// Returns the hosts with the labels that `key` lists.
 fn hosts_among(reader: &Reader<'_>, key: &str, listed: &[Located<String>], hosts: &[HostPlan]) -> Read<HostSet> {
     let mut found = HostSet::default();
@@ -367,26 +357,6 @@ fn host_named(reader: &Reader<'_>, key: &str, label: &Located<String>, hosts: &[
     let labels = || hosts.iter().map(|host| host.label.as_str());
     let index = labels().position(|it| it == label.value).ok_or_else(|| reader.unknown_word(key, label, labels()))?;
     Ok(Host(index as u8))
-}
-
-/// Reads the table `[expect]`. `has_check` and `has_vms`: whether the file has `[check]`, and virtual machines.
-fn read_expect_table(table: &mut Reader<'_>, has_check: bool, has_vms: bool) -> Read<ExpectTable> {
-    Ok(ExpectTable {
-        beyond: table.flag("beyond")?,
-        bugs: read_bugs(table)?,
-        sanlock: read_expectation(table, "sanlock_3_8_5", has_check)?,
-        sanlock_5_1: {
-            let is_stated = table.has("sanlock_5_1");
-            Some(read_expectation(table, "sanlock_5_1", has_check)?).filter(|_| is_stated)
-        },
-        hardened: read_expectation(table, "hardened", has_check)?,
-        // Only virtual machines can run without leases.
-        without_leases: if has_vms { read_expectation(table, "without_leases", has_check)? } else { Expected::Holds },
-        // A search has no seeds. The upper end is the largest integer of TOML.
-        pinned: if has_check { Vec::new() } else { table.number_list("pinned", Range::new(0, i64::MAX as u64))? },
-        forbidden: if has_check { Forbidden::default() } else { Forbidden::read(table)? },
-        kills_allowed_on: if has_check { Vec::new() } else { table.texts("kills_allowed_on")?.unwrap_or_default() },
-    })
 }
 
 /// Reads the table `[run]`. `no_healing` names what rules out a liveness phase (`heal`), in which all faults end and each
@@ -413,51 +383,6 @@ fn read_profile(table: &mut Reader<'_>, possible: &[ProfileName]) -> Read<Option
 fn refuse_profile_keys(table: &Reader<'_>, keys: &[&'static str]) -> Read<()> {
     let Some((key, at)) = keys.iter().find_map(|key| Some((key, table.position(key)?))) else { return Ok(()) };
     Err(table.error(at, key, "the key profile in the table [run]", "this key"))
-}
-
-/// Reads the expected result for the profile `key`. The default is that all invariants hold. `has_check`: whether the
-/// file has a `[check]` table.
-fn read_expectation(table: &mut Reader<'_>, key: &'static str, has_check: bool) -> Read<Expected> {
-    // A simulation can name a seed for each violation: `{ I-EX = 17 }`. All other forms are texts.
-    if !has_check && table.holds_table(key) {
-        let (at, witnesses) = table.table(key, |table| Ok((table.at(), read_witnesses(table)?)))?;
-        return match witnesses.is_empty() {
-            true => Err(table.error(at, key, "a rule with a seed that violates it: { I-EX = 17 }", "none")),
-            false => Ok(Expected::Violated(witnesses)),
-        };
-    }
-    let Some(found) = table.text(key)? else { return Ok(Expected::Holds) };
-    match found.value.split_once(' ') {
-        None if found.value == "holds" => Ok(Expected::Holds),
-        Some(("holds", "within the bound")) if has_check => Ok(Expected::HoldsWithinBound),
-        Some(("violated", id)) if Property::from_id(id).is_some() => {
-            // A simulation without a seed has to search for one. The remark says how to avoid that.
-            if !has_check {
-                let advice = "a seed that shows it is found at once ({ I-EX = 17 }; `leaselab expect FILE` writes it)";
-                table.remark_at(found.at, format!("{key}: {:?} is searched for; {advice}", found.value));
-            }
-            let property = Property::from_id(id).into_iter();
-            Ok(Expected::Violated(property.map(|property| Witness { property, seed: None }).collect()))
-        }
-        _ => {
-            let expected = match has_check {
-                true => "\"holds\" or a rule: \"violated I-EX\"",
-                false => "\"holds\" or rules, each with a seed that violates it: { I-EX = 17 }",
-            };
-            Err(table.error(found.at, key, expected, format!("{:?}", found.value)))
-        }
-    }
-}
-
-/// Reads `{ I-EX = 421, I-ZOMBIE = 102 }`: each property with a seed that violates it.
-fn read_witnesses(table: &mut Reader<'_>) -> Read<Vec<Witness>> {
-    let mut witnesses = Vec::new();
-    for property in Property::ALL {
-        if let Some(seed) = table.number_within(property.id(), Range::new(0, language::OPEN))? {
-            witnesses.push(Witness { property: *property, seed: Some(seed.value) });
-        }
-    }
-    Ok(witnesses)
 }
 
 /// Reads the table `[workload]`: what client processes and agents do at random. Virtual machines (`has_vms`) and
@@ -596,16 +521,4 @@ fn read_limits(table: &mut Reader<'_>) -> Read<Vec<(Budget, u32)>> {
         }
     }
     Ok(limits)
-}
-
-/// Reads `[expect] bugs`. Each name must be one of [`KNOWN_BUGS`].
-fn read_bugs(table: &mut Reader<'_>) -> Read<Vec<String>> {
-    let mut bugs = Vec::new();
-    for bug in table.texts("bugs")?.unwrap_or_default() {
-        if !KNOWN_BUGS.iter().any(|(id, _)| *id == bug.value) {
-            return Err(table.error(bug.at, "bugs", "names of known bugs, such as B51", format!("{:?}", bug.value)));
-        }
-        bugs.push(bug.value);
-    }
-    Ok(bugs)
 }

@@ -9,10 +9,14 @@
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 
+/// The seeds of the hard cases. No timestamp, date or build number falls into this block.
+pub(crate) const HARD_SEEDS: std::ops::Range<u64> = 7_000_000_000_000..7_000_001_000_000;
+
 /// A stream of random numbers for one purpose.
 #[derive(Clone, Debug)]
 pub struct RandomStream {
     stream: ChaCha8Rng,
+    seed: u64,
 }
 
 /// A closed range of whole numbers. A single number is a range with two equal ends. Durations are in microseconds.
@@ -72,7 +76,7 @@ impl RandomStream {
             }
             bytes.copy_from_slice(&folded.to_le_bytes());
         }
-        RandomStream { stream: ChaCha8Rng::from_seed(key) }
+        RandomStream { stream: ChaCha8Rng::from_seed(key), seed }
     }
 
     /// Draws 64 random bits.
@@ -109,6 +113,26 @@ impl RandomStream {
             u64::MAX => self.bits(),
             width => range.low + self.below(width + 1),
         }
+    }
+
+    /// Draws a setting or a time from a range of the file. A hard case takes either end.
+    pub fn setting(&mut self, range: Range) -> u64 {
+        self.hard_end().map_or_else(|| self.within(range), |is_high| if is_high { range.high } else { range.low })
+    }
+
+    pub fn signed_setting(&mut self, range: Signed) -> i32 {
+        self.hard_end()
+            .map_or_else(|| self.within_signed(range), |is_high| if is_high { range.high } else { range.low })
+    }
+
+    /// Draws the length of a fault or a repair from a range of the file. Every other hard case has the longest of all.
+    pub fn length(&mut self, range: Range) -> u64 {
+        if HARD_SEEDS.contains(&self.seed) && self.seed.is_multiple_of(2) { range.high } else { self.setting(range) }
+    }
+
+    /// Draws whether a hard case takes the upper end of a range. `None` for other seeds, which use up no number.
+    pub(crate) fn hard_end(&mut self) -> Option<bool> {
+        HARD_SEEDS.contains(&self.seed).then(|| self.one_in(2))
     }
 
     /// Draws a number from a range that may contain negative numbers.

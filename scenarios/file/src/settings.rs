@@ -14,6 +14,7 @@ mod watchdog;
 
 use crate::behaviours::Behaviours;
 use crate::moments::LENGTH_KEY;
+use crate::origin::with_text;
 use crate::profile::ProfileName;
 use crate::reader::MistakeKind;
 use crate::released::translated;
@@ -99,8 +100,7 @@ impl Scenario {
     ///
     /// # Errors
     ///
-    /// Returns a message of one line if there is no such behaviour, or if the scenario's table `[behaviours]` is
-    /// written in a form that cannot be replaced line by line, such as an inline table.
+    /// Returns a message of one line if there is no such behaviour.
     pub fn with_behaviours(&self, more: &Behaviours) -> Result<Scenario, String> {
         for name in more.with.iter().chain(&more.without) {
             Behaviours::known(name).map_err(|error| error.to_string())?;
@@ -132,9 +132,14 @@ impl Scenario {
             }
         }
         // This fails if the text has its behaviours in another form, such as an inline table, which was not removed.
-        match Scenario::parse(&self.name, &self.file, &text) {
+        match with_text(self, &text) {
             Ok(scenario) if scenario.behaviours == behaviours => Ok(scenario),
-            _ => Err(format!("{}: expected [behaviours] as a table with lines of its own", self.file)),
+            _ => self.rewritten(|file| {
+                let lists = [("with", behaviours.with), ("without", behaviours.without)]
+                    .into_iter()
+                    .filter(|(_, names)| !names.is_empty());
+                table_mut(file, "behaviours").extend(lists.map(|(key, names)| (key.to_owned(), names.into())));
+            }),
         }
     }
 
@@ -164,7 +169,7 @@ impl Scenario {
         Ok(self.changed(settings, Purpose::Verdict)?.with_lines_of(self))
     }
 
-    fn with_lines_of(mut self, original: &Scenario) -> Scenario {
+    pub(crate) fn with_lines_of(mut self, original: &Scenario) -> Scenario {
         if self.script.len() == original.script.len() {
             self.script.iter_mut().zip(&original.script).for_each(|(new, old)| new.line = old.line);
         }
@@ -239,7 +244,7 @@ impl Scenario {
             Purpose::Verdict if settings.0.is_empty() => self.story.clone(),
             Purpose::Verdict => format!("{}\n{rest_of_story}\nChanged with --set {settings}.", self.title()),
         };
-        let parse = |file: &Table| Scenario::parse(&self.name, &self.file, &format!("{}{file}", as_comment(&story)));
+        let parse = |file: &Table| with_text(self, &format!("{}{file}", as_comment(&story)));
         let changed = parse(&file).map_err(|bad| match bad.kind {
             // An unknown key was taken for one of `[manager]`, so the error lists only the keys of that table.
             MistakeKind::UnknownKey if !settings.0.iter().all(|(key, _)| faults::is_key(key)) => {

@@ -4,10 +4,12 @@
 //! of the file, so they are found like all others.
 
 pub(crate) mod entries;
+mod lasting;
 mod reasons;
 mod words;
 mod worlds;
 
+use crate::acceptance::Acceptance;
 use crate::faults::Fault;
 use crate::language::Role;
 use crate::scenario::{Command, Scenario};
@@ -136,7 +138,9 @@ fn idle_limits(scenario: &Scenario) -> Vec<Unused> {
         found.push(Unused { key, is_demand: false, reason: Reason::ReleaseEndsDowntime });
     }
     for profile in scenario.judged_profiles() {
-        if scenario.limits_harm() && scenario.expected(profile).names(Property::Up.id()) {
+        let acceptance = Acceptance::of(scenario, profile);
+        let has_kinds = acceptance.is_strict && acceptance.record.harm.is_some();
+        if scenario.limits_harm() && acceptance.names(Property::Up) && !has_kinds {
             let key = "a limit on harm".to_owned();
             found.push(Unused { key, is_demand: false, reason: Reason::HarmAccepted(profile) });
         }

@@ -5,6 +5,7 @@
 //! `shared+caw`. Some events of its script may never happen, for example those that wait for a ballot.
 
 use crate::catalogue::{catalogue, file_named, has_file_of};
+use crate::extras::Provenance;
 use crate::faults::Fault;
 use crate::profile::ProfileName;
 use crate::released::translated;
@@ -101,7 +102,7 @@ impl Leases {
         table_mut(&mut file, "expect").retain(|key, _| matches!(key, "beyond" | "hardened"));
         table_mut(&mut file, "run").insert("profile".to_owned(), ProfileName::Hardened.id().into());
         let (name, text) = (format!("{}{}", scenario.name, self.suffix), format!("# {}\n{file}", scenario.title()));
-        Some(Scenario::parse(&name, &name, &text).unwrap_or_else(|error| panic!("{error}")))
+        Some(Scenario::parse_as(Provenance::Catalogue, &name, &name, &text).unwrap_or_else(|error| panic!("{error}")))
     }
 }
 

@@ -39,6 +39,8 @@ pub struct AllActors {
     lvm: Lvm,
     /// The next occurrence of each timed fault.
     pub(crate) injection: Vec<Entry>,
+    /// The entry of `injection` that a hard case has brought forward, and when it was due.
+    pub(crate) advanced: Option<(Entry, Instant)>,
     /// When the liveness phase began. [`Instant::NEVER`] before that.
     pub(crate) healed_at: Instant,
     /// Whether the liveness phase is past its bound with all leases granted. The bound is then extended once, so that
@@ -66,6 +68,7 @@ impl AllActors {
             hosted: Hosted::default(),
             lvm: Lvm::new(case, queue),
             injection: Vec::new(),
+            advanced: None,
             healed_at: Instant::NEVER,
             bound_passed: false,
             last_progress: (Instant::START, 0),
@@ -315,7 +318,7 @@ fn on_host_down(cx: &mut Simulation<'_>, host: Host) {
         Phase::Safety => cx.case.scenario.workload.reboot,
         Phase::Liveness => Range::secs(5, 30),
     };
-    let reboot = cx.dice.healing.within(reboot);
+    let reboot = cx.dice.healing.length(reboot);
     if cx.absent != Some(host) {
         cx.schedule(power_on, cx.now.after_micros(reboot));
     }

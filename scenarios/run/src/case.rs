@@ -193,7 +193,7 @@ fn draw_hosts(scenario: &Scenario, profile: ProfileName, seed: u64) -> (Vec<Host
     let mut dice = RandomStream::new(seed, "setup");
     // All draws depend only on the scenario and the seed, so that a seed has the same hosts and faults under each
     // profile.
-    let cluster_watchdog = scenario.hosts.first().map_or(60, |host| dice.within(watchdog_or_default(host)));
+    let cluster_watchdog = scenario.hosts.first().map_or(60, |host| dice.setting(watchdog_or_default(host)));
     let host_ids_are_shared = (0..scenario.lockspaces.len()).any(|lockspace| {
         let host_ids = scenario.hosts.iter().map(|plan| plan.host_id_in(lockspace)).collect::<BTreeSet<_>>();
         host_ids.len() < scenario.hosts.len()
@@ -205,11 +205,11 @@ fn draw_hosts(scenario: &Scenario, profile: ProfileName, seed: u64) -> (Vec<Host
     for plan in &scenario.hosts {
         // All hosts whose range for the watchdog equals that of the first host share one value.
         let has_cluster_watchdog = scenario.hosts.first().is_some_and(|first| first.watchdog == plan.watchdog);
-        let own_watchdog = dice.within(watchdog_or_default(plan));
+        let own_watchdog = dice.setting(watchdog_or_default(plan));
         let watchdog = if has_cluster_watchdog { cluster_watchdog } else { own_watchdog };
-        let io_timeout = dice.within(plan.io_timeout) as u32;
+        let io_timeout = dice.setting(plan.io_timeout) as u32;
         let clock = dice.within(plan.clock);
-        let drift = dice.within_signed(plan.drift_ppm);
+        let drift = dice.signed_setting(plan.drift_ppm);
         starts.push(Instant(dice.within(plan.starts)));
         let memberships = (0..scenario.lockspaces.len()).map(|index| Membership {
             lockspace: LockspaceIx(index as u8),

@@ -9,6 +9,7 @@ use crate::guided::redraw::Draws;
 use crate::guided::tactic::Steering;
 use crate::marks::{Mark, PlacedMark};
 use crate::outcome::{AUDITED, Verdict};
+use crate::passed::Passed;
 use crate::queue::{Entry, EventQueue};
 use crate::report::OnItsWay;
 use crate::steps::{QueuedStep, Undo};
@@ -21,8 +22,10 @@ use model::setup::Host;
 use model::{Action, Due, Illegal, Instant, World};
 use scenario_file::extras::SlowPeriod;
 use scenario_file::faults::{Fired, PerFault, PlannedFault};
+use scenario_file::hard_cases::{self, is_hard};
 use scenario_file::random::{RandomStream, Range};
-use scenario_file::scenario::{Anchor, Moment, Workload};
+use scenario_file::scenario::{Anchor, Moment, Scenario, Workload};
+use std::sync::Arc;
 
 macro_rules! all_dice {
     ($($part:ident)*) => {
@@ -131,6 +134,9 @@ pub(crate) struct LastingCut {
 #[derive(Clone)]
 pub struct Context<'a, A> {
     pub(crate) case: &'a Case<'a>,
+    /// See [`hard_cases::moved`].
+    moved: Option<Arc<Scenario>>,
+    pub(crate) passed: Passed,
     pub world: World,
     /// Receives the events and notices of each step, and keeps them for the actors.
     pub run_sink: RunSink<'a>,
@@ -189,6 +195,8 @@ impl<'a, A: Actors> Context<'a, A> {
         let (mut queue, mut dice) = (EventQueue::new(), RandomStreams::new(case.seed));
         Context {
             case,
+            moved: hard_cases::moved(case.scenario, case.seed).map(Arc::new),
+            passed: Passed::default(),
             world: case.world(),
             run_sink: RunSink::new(case, observer),
             hosts: (0..case.setup.hosts.len()).map(|host| HostState::new(Host(host as u8), &mut queue)).collect(),
@@ -235,6 +243,26 @@ impl<'a, A: Actors> Context<'a, A> {
         pause
     }
 
+    /// Like [`Context::draw_pause`], for the length of a fault.
+    pub(crate) fn draw_length(&mut self, stream: fn(&mut RandomStreams) -> &mut RandomStream, range: Range) -> u64 {
+        if is_hard(self.case.seed) { stream(&mut self.dice).length(range) } else { self.draw_pause(stream, range) }
+    }
+
+    /// Draws how long after its anchor an event of the script happens.
+    pub(crate) fn draw_time_of_event(&mut self, index: u16) -> u64 {
+        let range = self.timetable().script[usize::from(index)].at;
+        // The longest fault must also meet the moments within the range.
+        if is_hard(self.case.seed) && self.dice.script.one_in(4) {
+            return self.dice.script.setting(range);
+        }
+        self.draw_pause(|dice| &mut dice.script, range)
+    }
+
+    /// Returns the scenario that has the times of the script and the duration.
+    pub(crate) fn timetable(&self) -> &Scenario {
+        self.moved.as_deref().unwrap_or(self.case.scenario)
+    }
+
     pub(crate) fn schedule_once(&mut self, what: QueuedStep, at: Instant) -> Entry {
         let entry = self.queue.entry(what);
         self.schedule(entry, at);
@@ -265,8 +293,8 @@ impl<'a, A: Actors> Context<'a, A> {
         result
     }
 
-    /// Ends the run with a violation that the simulator has found itself, unless the case ignores its property or the
-    /// run has a verdict already.
+    /// Ends the run with a violation that the simulator has found itself, unless the run goes past it or
+    /// has a verdict already.
     pub(crate) fn report(&mut self, violation: Violation) {
         // A missed deadline has its mark. Any other violation would be lost in a replay unless it is listed.
         assert!(
@@ -274,8 +302,12 @@ impl<'a, A: Actors> Context<'a, A> {
             "AUDITED lacks {:?}",
             violation.symptom
         );
-        if !self.case.blind && self.case.wanted.is_none_or(|wanted| wanted == violation.property) {
-            self.verdict.get_or_insert(Verdict::Violated(violation));
+        if !self.case.blind
+            && self.case.wanted.is_none_or(|wanted| wanted == violation.property)
+            && self.verdict.is_none()
+            && !self.passed.take(&violation, self.actions)
+        {
+            self.verdict = Some(Verdict::Violated(violation));
         }
     }
 
@@ -382,7 +414,7 @@ impl<'a, A: Actors> Context<'a, A> {
             }
             *left -= 1;
             if *left == 0 {
-                let pause = self.draw_pause(|dice| &mut dice.script, event.at);
+                let pause = self.draw_time_of_event(*index);
                 self.schedule_event(*index, self.now.after_micros(pause));
             }
             *left > 0
@@ -403,6 +435,6 @@ impl<'a, A: Actors> Context<'a, A> {
             Signal::Term => workload.term_exit,
             Signal::Kill => workload.kill_exit,
         };
-        self.dice.clients.within(range)
+        self.dice.clients.length(range)
     }
 }

@@ -19,9 +19,15 @@ pub(crate) fn audit(cx: &mut Simulation<'_>, is_last: bool) {
     if forbidden == Forbidden::default() || !is_wanted() {
         return;
     }
-    let audit = Audit { forbidden, meter: &cx.run_sink.meter, setup: &cx.case.setup, now: cx.now };
-    let found = audit.reset().or_else(|| audit.kill()).or_else(|| audit.failed_write()).or_else(|| audit.downtime());
-    if let Some(violation) = found.or_else(|| if is_last { audit.never_in_use() } else { None }) {
+    while cx.verdict.is_none() {
+        let is_open = |symptom| !cx.passed.contains(symptom);
+        let audit = Audit { forbidden, meter: &cx.run_sink.meter, setup: &cx.case.setup, now: cx.now };
+        let found = (is_open(Symptom::ForbiddenReset).then(|| audit.reset()).flatten())
+            .or_else(|| is_open(Symptom::ForbiddenKill).then(|| audit.kill())?)
+            .or_else(|| is_open(Symptom::ForbiddenFailedWrite).then(|| audit.failed_write())?)
+            .or_else(|| is_open(Symptom::ForbiddenDowntime).then(|| audit.downtime())?)
+            .or_else(|| (is_last && is_open(Symptom::NeverInUse)).then(|| audit.never_in_use())?);
+        let Some(violation) = found else { return };
         cx.report(violation);
     }
 }

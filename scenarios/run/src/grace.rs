@@ -17,7 +17,7 @@ pub(crate) fn length(cx: &Context<'_, impl Actors>, disk: DiskId) -> Option<Rang
 /// Begins the wait of a host whose cut is over, if the storage has a grace period.
 pub(crate) fn begin(cx: &mut Context<'_, impl Actors>, host: Host, disk: DiskId) {
     if let Some(length) = length(cx, disk) {
-        let end = cx.now.after_micros(cx.dice.faults.within(length));
+        let end = cx.now.after_micros(cx.dice.faults.length(length));
         cx.grace_ends.insert((host, disk), end);
     }
 }

@@ -18,7 +18,8 @@ use model::action::Part;
 use model::setup::{Host, LockspaceIx, ResourceIx};
 use model::{Action, Illegal, Instant};
 use scenario_file::faults::{Fault, PlannedFault, Trigger};
-use scenario_file::origin::has_pinned_runs;
+use scenario_file::hard_cases::is_hard;
+use scenario_file::moments;
 use scenario_file::random::{Range, Signed};
 use scenario_file::scenario::Command;
 use scenario_file::vms::VmCommand;
@@ -32,6 +33,7 @@ const RETRY_PAUSE: u64 = 1_000_000;
 
 /// Schedules the first occurrence of each timed fault that is on, in place of all that were scheduled before.
 pub(crate) fn schedule_timed_faults(cx: &mut Simulation<'_>) {
+    cx.actors.advanced = None;
     for entry in std::mem::take(&mut cx.actors.injection) {
         cx.queue.remove(entry);
     }
@@ -39,24 +41,24 @@ pub(crate) fn schedule_timed_faults(cx: &mut Simulation<'_>) {
         if fault.trigger() == Trigger::Timed && cx.faults.get(fault).is_some() {
             let entry = cx.queue.entry(QueuedStep::Inject(fault));
             cx.actors.injection.push(entry);
-            schedule_next(cx, entry, fault);
+            schedule_next(cx, entry, fault, cx.now);
         }
     }
 }
 
 /// Schedules the next occurrence of a timed fault, unless the fault is off, as all are after the healing.
-fn schedule_next(cx: &mut Simulation<'_>, entry: Entry, fault: Fault) {
+fn schedule_next(cx: &mut Simulation<'_>, entry: Entry, fault: Fault, from: Instant) {
     let Some(planned) = cx.faults.get(fault) else { return };
     // Between 0.5 and 1.5 times the mean. So faults do not keep step with each other, and each one happens again.
     let pause = cx
         .draw_pause(|dice| &mut dice.faults, Range { low: planned.rate / 2, high: planned.rate.saturating_mul(3) / 2 });
-    cx.schedule(entry, cx.now.after_micros(pause));
+    cx.schedule(entry, from.after_micros(pause));
 }
 
 /// Injects a timed fault into a random host, counts it if it was possible, and schedules its next occurrence.
 pub(crate) fn inject(cx: &mut Simulation<'_>, entry: Entry, fault: Fault) {
     let Some(planned) = cx.faults.get(fault) else { return };
-    let lasts = cx.draw_pause(|dice| &mut dice.faults, planned.lasts);
+    let lasts = cx.draw_length(|dice| &mut dice.faults, planned.lasts);
     if cx.run_sink.meter.holders().all().any(|holder| planned.hosts.contains(holder.host)) {
         cx.run_sink.exposure.aimed.count(fault);
     }
@@ -66,7 +68,27 @@ pub(crate) fn inject(cx: &mut Simulation<'_>, entry: Entry, fault: Fault) {
         cx.fired.count(fault);
         cx.disturbances.note_fault(cx.now, lasts);
     }
-    schedule_next(cx, entry, fault);
+    // Counting from the time at which the fault was due keeps its mean rate.
+    let was_due = cx.actors.advanced.take_if(|(advanced, _)| *advanced == entry).map(|(_, due)| due);
+    schedule_next(cx, entry, fault, was_due.unwrap_or(cx.now));
+    if is_hard(cx.case.seed) && was_due.is_none() && cx.actors.advanced.is_none() {
+        bring_one_forward(cx, lasts);
+    }
+}
+
+/// Lets a timed fault of any kind closely follow the one that has just begun: at once, while that lasts, right at its
+/// end, or before the hosts have renewed after it.
+fn bring_one_forward(cx: &mut Simulation<'_>, lasts: u64) {
+    let period = moments::period_micros(cx.case.scenario);
+    let after_end = |micros| Range::new(lasts.saturating_add(1), lasts.saturating_add(micros));
+    let gap = [Range::new(0, period), Range::new(0, lasts), after_end(1_000), after_end(period)]
+        [cx.dice.faults.below(4) as usize];
+    let at = cx.now.after_micros(cx.dice.faults.within(gap));
+    let Some(entry) = cx.dice.faults.one_of(&cx.actors.injection) else { return };
+    if let Some(due) = cx.queue.due(entry).filter(|due| *due > at) {
+        cx.actors.advanced = Some((entry, due));
+        cx.schedule(entry, at);
+    }
 }
 
 /// Chooses a host that the fault may affect: begins at a random host, and takes the first that `planned` allows.
@@ -277,8 +299,8 @@ pub(crate) fn fail_ios(cx: &mut Simulation<'_>, host: Host, write: bool, lasts: 
     let until = lasts.map_or(Instant::NEVER, |lasts| cx.now.after_micros(lasts));
     let (scenario, end) = (cx.case.scenario, &mut cx.hosts[usize::from(host.0)].refused_until[usize::from(write)]);
     let is_scripted = || scenario.script.iter().any(|event| event.command == Command::Refuse { write });
-    // No later fault shortens one of the script, except in the pinned runs.
-    if until >= *end || !is_scripted() || has_pinned_runs(scenario) {
+    // No later fault shortens one of the script.
+    if until >= *end || !is_scripted() {
         *end = until;
     }
     Ok(())

@@ -316,7 +316,7 @@ fn steps_of_fault(
     sectors: u64,
 ) -> Option<Steps> {
     let sector = u64::from(cx.case.setup.disks[usize::from(disk.0)].sector_size);
-    let lasts = cx.dice.fates.within(planned.lasts);
+    let lasts = cx.dice.fates.length(planned.lasts);
     let latency = draw_latency(cx);
     let soon = cx.now.after_micros(latency);
     let late = cx.now.after_micros(lasts.max(latency));
@@ -519,8 +519,8 @@ fn scripted_outcome(
     let rule = cx.actors.ios_mut().rules.remove(index);
     match rule.fate {
         IoOutcome::Timed { effect, answer } => {
-            let effect = cx.dice.script.within(effect);
-            let answer = cx.dice.script.within(answer);
+            let effect = cx.dice.script.length(effect);
+            let answer = cx.dice.script.length(answer);
             let steps = match ending_of_event(cx.case.scenario, rule.event) {
                 Some(ending) => stray_steps(cx, (disk, io), ending, answer, effect)?,
                 None => steps_at(cx, write, effect, answer.max(effect)),

@@ -43,6 +43,7 @@ pub mod outcome;
 mod outlook;
 mod overtime;
 pub mod panics;
+mod passed;
 mod paths;
 pub(crate) mod queue;
 pub mod quiet;

@@ -165,7 +165,8 @@ fn run_final_checks(cx: &mut Simulation<'_>) {
     cx.world.check_quiescent(cx.now, &mut cx.run_sink);
     cx.in_step = false;
     cx.verdict = Some(match wanted_violation(cx.case.wanted, &cx.world) {
-        Some(violation) => Verdict::Violated(violation.clone()),
-        None => Verdict::Holds,
+        // Otherwise the loop of the run decides whether a violation counts.
+        Some(violation) if cx.passed.acceptance.is_none() => Verdict::Violated(violation.clone()),
+        _ => Verdict::Holds,
     });
 }

@@ -8,7 +8,7 @@ use crate::tape::is_split;
 use model::history::Property;
 use model::holders::Protected;
 use model::{Instant, harm};
-use scenario_file::origin::is_users;
+use scenario_file::origin::is_own;
 
 /// No caller can stop the copy. So after this many actions, the run itself goes on instead.
 pub(crate) const ACTIONS_MAX: u64 = 1_000_000;
@@ -17,7 +17,7 @@ pub(crate) const ACTIONS_MAX: u64 = 1_000_000;
 /// a copy of each would cost more than the search.
 pub(crate) fn is_wanted(run: &Simulation<'_>) -> bool {
     let (scenario, is_guided) = (run.case.scenario, run.steering.is_some());
-    !is_guided && !run.actors.past_duration && scenario.incident.is_none() && is_users(scenario)
+    !is_guided && !run.actors.past_duration && scenario.incident.is_none() && is_own(scenario)
 }
 
 /// Whether a `copy` of the `run` has met something in its overtime that the run must show.
@@ -34,8 +34,7 @@ pub(crate) fn has_news(run: &Simulation<'_>, copy: &Simulation<'_>) -> bool {
 
 /// I-WD counts because the second owner, or the write that meets it, may come only after the bound of the overtime.
 fn is_about_two_owners(property: Property) -> bool {
-    use Property::{ActiveVolume, Deadline, Exclusion, GroupMetadata, Image, OneCopy, PoolManager, Volume};
-    matches!(property, Exclusion | ActiveVolume | GroupMetadata | OneCopy | Image | PoolManager | Volume | Deadline)
+    property.rule().is_split_brain || property == Property::Deadline
 }
 
 fn has_split_brain(run: &Simulation<'_>) -> bool {

@@ -8,7 +8,7 @@ use crate::{grace, hosts};
 use lease_core::api::DiskId;
 use model::setup::Host;
 use model::{Action, Illegal};
-use scenario_file::{moments, origin};
+use scenario_file::moments;
 use sim_disk::PathState;
 
 const REVOKED: PathState = PathState::Failing(sim_disk::RESERVATION_CONFLICT);
@@ -54,11 +54,11 @@ pub(crate) fn cut(
     Ok(())
 }
 
-/// Whether a path stays cut until the last of its cuts has ended. Otherwise the first end opens it, as the pinned runs
-/// need. The answer is costly, so ask only when faults do overlap.
+/// Whether a path stays cut until the last of its cuts has ended. Otherwise the first end opens it, because random cuts
+/// alone never overlap.
 fn may_overlap(cx: &Context<'_, impl HasIos>) -> bool {
     let scenario = cx.case.scenario;
-    scenario.script.iter().any(|event| moments::is_cut(&event.command)) && !origin::has_pinned_runs(scenario)
+    scenario.script.iter().any(|event| moments::is_cut(&event.command))
 }
 
 fn state_of(cx: &Context<'_, impl HasIos>, host: Host, disk: DiskId) -> PathState {
@@ -130,7 +130,7 @@ pub(crate) fn mend(cx: &mut Context<'_, impl HasIos>, host: Host, only: Option<u
         match scenario.reconnect(disk.0.into()) {
             _ if !is_cut(cx, host, disk) => {}
             Some(time) if !is_away(cx, disk) => {
-                let micros = cx.dice.faults.within(time);
+                let micros = cx.dice.faults.length(time);
                 hosts::undo_after(cx, Undo::Reconnect(host, disk), micros);
             }
             _ => set_paths(cx, host, Some(disk.0), PathState::Open)?,

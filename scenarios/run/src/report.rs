@@ -3,8 +3,9 @@
 use crate::outcome::Outcome;
 use model::excuse::Excused;
 use model::harm::RunHarm;
-use model::history::Property;
+use model::history::{Property, Symptom};
 use model::holders::Protected;
+use scenario_file::acceptance::Acceptance;
 use scenario_file::faults::Fired;
 
 #[derive(Clone, Debug)]
@@ -32,8 +33,10 @@ pub struct RunReport {
     pub unused: Vec<Protected>,
     /// What was left open when the scenario ended. Empty if a violation has ended the run before.
     pub on_its_way: Vec<OnItsWay>,
-    /// Whether `Study::past_expected` goes on after this run's violation.
+    /// Whether the run has gone past violations, and has had no other.
     pub is_expected: bool,
+    /// The violations that it has gone past, in order of time, each with the number of actions up to it.
+    pub accepted: Vec<(Symptom, u64)>,
 }
 
 /// A reason why a longer run could have done more harm.
@@ -70,6 +73,7 @@ impl RunReport {
             unused: Vec::new(),
             on_its_way: Vec::new(),
             is_expected: false,
+            accepted: Vec::new(),
         }
     }
 
@@ -81,6 +85,13 @@ impl RunReport {
     /// Whether this is a violation at which a campaign may stop.
     pub fn ends_campaign(&self) -> bool {
         self.outcome.ends_campaign() && !self.is_expected
+    }
+
+    /// Returns the accepted violations that `acceptance` [refuses](Acceptance::refuses).
+    pub fn refused_by(&self, acceptance: Acceptance) -> impl Iterator<Item = Symptom> {
+        let all = self.accepted.iter().map(|(symptom, _)| symptom.property()).collect::<Vec<_>>();
+        let numbered = self.accepted.iter().map(|(symptom, _)| *symptom).enumerate();
+        numbered.filter(move |(index, symptom)| acceptance.refuses(*symptom, &all[..*index])).map(|(_, it)| it)
     }
 
     /// Returns the most harmful of the properties that the run has violated.

@@ -7,6 +7,7 @@ use crate::report::RunReport;
 use crate::tape::Observer;
 use model::history::Property;
 use model::{Instant, Sink};
+use scenario_file::acceptance::Acceptance;
 
 /// How many actions run between two questions whether to go on. They take a few milliseconds.
 pub const SLICE: u64 = 1_024;
@@ -19,11 +20,12 @@ pub struct RunRequest<'a> {
     case: &'a Case<'a>,
     sink: Option<&'a mut dyn Sink>,
     go_on: GoOn<'a>,
+    acceptance: Option<Acceptance>,
 }
 
 impl<'a> RunRequest<'a> {
     pub fn of(case: &'a Case<'a>) -> RunRequest<'a> {
-        RunRequest { case, sink: None, go_on: Box::new(|_| true) }
+        RunRequest { case, sink: None, go_on: Box::new(|_| true), acceptance: None }
     }
 
     /// Passes all events and remarks to `sink`.
@@ -34,6 +36,12 @@ impl<'a> RunRequest<'a> {
     /// Stops the run when `go_on` returns false. It is called every 1,024 actions or so, with the simulated time.
     pub fn go_on(self, go_on: impl FnMut(Instant) -> bool + 'a) -> RunRequest<'a> {
         RunRequest { go_on: Box::new(go_on), ..self }
+    }
+
+    /// Goes past the violations that `acceptance` accepts. If the run has no other, its report has the first of them,
+    /// and [`RunRequest::verdict`] holds.
+    pub fn past(self, acceptance: Acceptance) -> RunRequest<'a> {
+        RunRequest { acceptance: Some(acceptance), ..self }
     }
 
     pub fn run(self) -> RunReport {
@@ -77,7 +85,7 @@ impl<'a> RunRequest<'a> {
 
     fn begin(self) -> (Simulation<'a>, GoOn<'a>) {
         let route = Some(&self.case.route).filter(|route| !route.is_plain());
-        (Simulation::start(self.case, route, Observer(self.sink)), self.go_on)
+        (Simulation::start(self.case, route, Observer(self.sink)).past(self.acceptance), self.go_on)
     }
 }
 

@@ -28,7 +28,7 @@ pub(crate) fn begin(cx: &mut Simulation<'_>) {
     for (index, event) in scenario.script.iter().enumerate() {
         match event.anchor {
             Anchor::Start => {
-                let at = Instant(cx.draw_pause(|dice| &mut dice.script, event.at));
+                let at = Instant(cx.draw_time_of_event(index as u16));
                 cx.schedule_event(index as u16, at);
             }
             Anchor::After { nth, .. } => cx.waiting.push((index as u16, nth)),
@@ -170,7 +170,7 @@ fn hits_holder(cx: &Simulation<'_>, command: &Command, host: Host) -> Option<boo
 /// Carries out the command of a scripted event on one host, and draws how long it lasts. `index` is the place of the
 /// event in the script. Commands about the content of a disk apply to the first disk.
 fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: Host) -> Result<(), Illegal> {
-    let lasts = event.lasts.map(|range| cx.draw_pause(|dice| &mut dice.script, range));
+    let lasts = event.lasts.map(|range| cx.draw_length(|dice| &mut dice.script, range));
     cx.disturbances.note_event(cx.now, (index, host), &event.command, lasts);
     match &event.command {
         Command::PowerLoss => hosts::power_loss(cx, host, lasts),
@@ -193,11 +193,11 @@ fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: H
         // `None`: the paths to all disks.
         Command::Mend => crate::paths::mend(cx, host, None),
         Command::JumpClock(by) => {
-            let micros = cx.dice.script.within(*by);
+            let micros = cx.dice.script.length(*by);
             cx.act(Action::JumpClock { host, micros })
         }
         Command::Drift(ppm) => {
-            let ppm = cx.dice.script.within_signed(*ppm);
+            let ppm = cx.dice.script.signed_setting(*ppm);
             cx.act(Action::SetDrift { host, ppm })
         }
         Command::StepWallClock => cx.act(Action::StepWallClock { host }),
@@ -272,7 +272,7 @@ fn carry_out(cx: &mut Simulation<'_>, index: u16, event: &ScriptedEvent, host: H
             Ok(())
         }
         Command::Fault(fault) => {
-            let usual_length = cx.dice.script.within(fault.usual_length());
+            let usual_length = cx.dice.script.length(fault.usual_length());
             if lasts.is_none() {
                 cx.disturbances.note_event(cx.now, (index, host), &event.command, Some(usual_length));
             }

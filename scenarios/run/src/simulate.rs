@@ -19,18 +19,19 @@ use crate::disk_effects::fault_without_effect;
 use crate::guided::situation::Situation;
 use crate::machines::schedule;
 use crate::management::{network, pool};
+use crate::outcome::Culprit;
 use crate::outcome::verdict_of_panic;
-use crate::outcome::wanted_violation;
 use crate::panics::quietly;
 use crate::queue::Entry;
 use crate::report::RunReport;
 use crate::steps::QueuedStep;
 use crate::tape::Observer;
-use crate::{forbidden, hosted, injection, io_outcomes, liveness, lvm, overtime, script, steering};
+use crate::{forbidden, hosted, injection, io_outcomes, liveness, lvm, outlook, overtime, script, steering};
 use lease_core::api::DiskId;
 use model::history::Property;
 use model::setup::Host;
 use model::{Action, Illegal, Instant, Remark, Sink, World};
+use scenario_file::acceptance::Acceptance;
 use scenario_file::faults::{Fault, PerFault};
 use scenario_file::random::Range;
 use scenario_file::route::{Branch, Route};
@@ -58,10 +59,28 @@ impl<'a> Simulation<'a> {
 
     /// Creates a run along this route that follows its situation, and whose events go to no sink.
     pub fn unobserved(case: &'a Case<'a>, route: &Route) -> Simulation<'a> {
-        Simulation::start(case, Some(route), Observer(None))
+        Simulation::schedule_first(case, Some(route), Observer(None))
     }
 
     pub(super) fn start(case: &'a Case<'a>, route: Option<&Route>, observer: Observer<'a>) -> Simulation<'a> {
+        // A run that wants I-UP shows harm that its file does not accept, if it has any, and otherwise its first harm.
+        let has_other_harm = |acceptance: &Acceptance| {
+            let mut trial = Simulation::schedule_first(case, route, Observer(None)).past(Some(*acceptance));
+            trial.run_until(outlook::ACTIONS_MAX);
+            matches!(trial.verdict, Some(Verdict::Violated(_)))
+        };
+        let acceptance = (case.wanted == Some(Property::Up)).then(|| Acceptance::of(case.scenario, case.profile));
+        let acceptance = acceptance.filter(|it| it.record.harm.is_some()).filter(has_other_harm);
+        Simulation::schedule_first(case, route, observer).past(acceptance)
+    }
+
+    /// Lets the run go past the violations that `acceptance` accepts. If it has no other, the first is its verdict.
+    pub fn past(mut self, acceptance: Option<Acceptance>) -> Simulation<'a> {
+        self.passed.acceptance = acceptance.or(self.passed.acceptance);
+        self
+    }
+
+    fn schedule_first(case: &'a Case<'a>, route: Option<&Route>, observer: Observer<'a>) -> Simulation<'a> {
         let mut simulation = Context::with_actors(case, observer, AllActors::new);
         if let Some(route) = route {
             simulation.actors.branches.extend(Branch::all_of(route).iter().rev());
@@ -81,7 +100,8 @@ impl<'a> Simulation<'a> {
         script::begin(&mut simulation);
         network::begin(&mut simulation);
         hosted::begin(&mut simulation);
-        let duration = simulation.dice.script.within(case.scenario.run.duration);
+        let duration = simulation.timetable().run.duration;
+        let duration = simulation.dice.script.within(duration);
         simulation.schedule_once(QueuedStep::Heal, Instant(duration));
         if let Some(fault) = fault_without_effect(case) {
             let what = format!("the fault {} has no effect on the simulated disk", fault.id());
@@ -155,10 +175,8 @@ impl<'a> Simulation<'a> {
                     network::deliver_all(self);
                 }
                 forbidden::audit(self, false);
-                if let Some(violation) =
-                    wanted_violation(self.case.wanted, &self.world).filter(|_| !self.actors.past_violations)
-                {
-                    self.verdict = Some(Verdict::Violated(violation.clone()));
+                if self.world.history().violations().len() > self.passed.judged && !self.actors.past_violations {
+                    self.judge_new_violations();
                 }
                 if self.run_sink.situation.as_ref().is_some_and(|it| !it.occasions.is_empty()) && !go_on(self) {
                     break;
@@ -171,6 +189,32 @@ impl<'a> Simulation<'a> {
                 false => Verdict::of_panic_in_simulator(self.now, &what),
             });
         }
+    }
+
+    #[cold]
+    fn judge_new_violations(&mut self) {
+        let scenario = self.case.scenario;
+        for violation in &self.world.history().violations()[self.passed.judged..] {
+            if self.case.wanted.is_none_or(|wanted| wanted == violation.property) {
+                if !self.passed.take(violation, self.actions) {
+                    self.verdict = Some(Verdict::Violated(violation.clone()));
+                    return;
+                }
+                // After two accepted owners, only harm could still count.
+                let may_do_harm = scenario.limits_harm() || !scenario.vms.is_empty() || !scenario.lvm.is_empty();
+                if violation.property == Property::Exclusion && !may_do_harm {
+                    self.verdict.get_or_insert(Verdict::Holds);
+                }
+            }
+            self.passed.judged += 1;
+        }
+    }
+
+    /// Whether the run has violations, and all of them are accepted. An assertion of the engine may follow from those,
+    /// and counts only if it has kept limits on harm from being tested.
+    pub fn has_only_accepted(&self) -> bool {
+        let is_consequence = |it: &Verdict| it.culprit() == Some(Culprit::Daemon) && !self.case.scenario.limits_harm();
+        !self.passed.violations.is_empty() && self.verdict.as_ref().is_none_or(|it| it.holds() || is_consequence(it))
     }
 
     /// Counts the entries that were processed at the current time, and panics if simulated time no longer advances.
@@ -204,7 +248,8 @@ impl<'a> Simulation<'a> {
             is_limited: self.run_sink.exposure.is_limited,
             unused: self.run_sink.unused(),
             on_its_way: std::mem::take(&mut self.on_its_way),
-            is_expected: false,
+            is_expected: self.has_only_accepted(),
+            accepted: self.passed.violations.iter().map(|(it, actions)| (it.symptom, *actions)).collect(),
             outcome: self.outcome(),
         }
     }
@@ -223,12 +268,18 @@ impl<'a> Simulation<'a> {
             enabled.set(fault, on.is_some());
         }
         let stopped = self.verdict.is_none();
+        let has_only_accepted = self.has_only_accepted();
         let verdict = self.verdict.unwrap_or(Verdict::Holds);
+        let (passed, verdict) = match self.passed.violations.first() {
+            None => (earlier_violations(&verdict, &self.world), verdict),
+            Some((first, _)) if has_only_accepted => (Vec::new(), Verdict::Violated(first.clone())),
+            Some(_) => (self.passed.properties(), verdict),
+        };
         Outcome {
             scenario: self.case.scenario.name.clone(),
             profile: self.case.profile,
             seed: self.case.seed,
-            passed: earlier_violations(&verdict, &self.world),
+            passed,
             verdict,
             digest: self.run_sink.digest.value(),
             actions: self.actions,

@@ -44,6 +44,8 @@ use draft::{Draft, Table};
 use focus::Focus;
 use leases::Leases;
 use scenario_file::behaviours::Behaviours;
+use scenario_file::extras::Provenance;
+use scenario_file::origin::created_by;
 use scenario_file::scenario::Scenario;
 
 /// The name of all generated scenarios together, and the beginning of the name of each.
@@ -69,14 +71,14 @@ pub fn generated_like(template: &Scenario, seed: u64) -> Scenario {
 
 /// Returns the *template*: an empty scenario that stands for all generated ones in a campaign and in its results.
 pub fn generated_template() -> Scenario {
-    Scenario::parse(NAME, NAME, "# Generated scenarios: each seed draws one.\n").expect("a comment is a scenario")
+    parse_generated(NAME, "# Generated scenarios: each seed draws one.\n")
 }
 
 /// Returns the template of the second series, whose scenarios have the leases of sanlock 5 or hosts that are upgraded
 /// to it. Their names are `generated5-SEED`.
 pub fn generated_template_5() -> Scenario {
     let text = "# Generated scenarios for sanlock 5: each seed draws one.\n[[lockspace]]\nleases = \"caw\"\n";
-    Scenario::parse(NAME_5, NAME_5, text).expect("it is a scenario")
+    parse_generated(NAME_5, text)
 }
 
 /// Returns the generated scenario with this name. `None`: there is none.
@@ -102,7 +104,12 @@ fn draw(seed: u64, behaviours: &Behaviours, is_for_real_programs: bool, is_for_s
     }
     let name = format!("{}-{seed}", if is_for_sanlock_5 { NAME_5 } else { NAME });
     let text = draft.text(&format!("{title}\n\nSeed {seed} has drawn this scenario."));
-    Scenario::parse(&name, &name, &text).unwrap_or_else(|error| panic!("{error}, in:\n{text}"))
+    parse_generated(&name, &text)
+}
+
+fn parse_generated(name: &str, text: &str) -> Scenario {
+    let scenario = Scenario::parse(name, name, text).unwrap_or_else(|error| panic!("{error}, in:\n{text}"));
+    created_by(Provenance::Generated, scenario)
 }
 
 /// Draws the tables of a scenario without volume groups, and returns them with its title.

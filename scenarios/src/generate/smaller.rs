@@ -3,6 +3,7 @@
 
 use super::draft::{Draft, Table, duration};
 use scenario_file::faults::Trigger;
+use scenario_file::origin::with_text;
 use scenario_file::random::RandomStream;
 use scenario_file::released::translated;
 use scenario_file::scenario::Scenario;
@@ -35,7 +36,7 @@ pub(crate) fn smaller(scenario: &Scenario, number: u64) -> Option<Scenario> {
     thin_out_faults(scenario, &mut draft, dice);
 
     let comment = format!("{}\n\nShrinking has made this scenario smaller.", scenario.title());
-    Scenario::parse(&scenario.name, &scenario.file, &draft.text(&comment)).ok()
+    with_text(scenario, &draft.text(&comment)).ok()
 }
 
 /// Removes all but the first `count` tables with this header. Returns whether there was any.

@@ -21,7 +21,7 @@ pub fn generated_world(seed: u64) -> Scenario {
     draft.add(Table::new("[run]").text("profile", "hardened"));
     draft.add(Table::new("[expect]").text("hardened", "holds within the bound"));
     let (name, text) = (format!("{NAME}{seed}"), draft.text(&format!("Seed {seed} has drawn this world.")));
-    Scenario::parse(&name, &name, &text).unwrap_or_else(|error| panic!("{error}, in:\n{text}"))
+    super::parse_generated(&name, &text)
 }
 
 /// Returns the world with a name such as `generated-world-17`.

@@ -2,6 +2,8 @@
 
 use super::alphabet::{Actor, Effect, Letter, When, letters};
 use model::Instant;
+use scenario_file::extras::Provenance;
+use scenario_file::origin::created_by;
 use scenario_file::reader::BadScenario;
 use scenario_file::scenario::Scenario;
 use std::fmt::Write as _;
@@ -113,7 +115,7 @@ impl Sequence {
              [run]\nduration = \"{duration}ms\"\n{}",
             KINDS[self.kind].1, script.events
         );
-        Scenario::parse(&name, &name, &text)
+        Scenario::parse(&name, &name, &text).map(|scenario| created_by(Provenance::Sequence, scenario))
     }
 }
 

@@ -11,6 +11,7 @@
 use crate::study::campaign::Campaign;
 use model::Instant;
 use model::excuse::Excused;
+use scenario_file::acceptance::Acceptance;
 use scenario_file::random::RandomStream;
 use scenario_file::route::{Branch, Route};
 use scenario_file::scenario::Scenario;
@@ -71,6 +72,7 @@ struct Cell<'a> {
 /// The state of an expedition.
 struct Expedition<'a> {
     dice: RandomStream,
+    past: Option<Acceptance>,
     /// For each hash of a situation, its place in `cells`.
     places: Vec<Option<u16>>,
     cells: Vec<Cell<'a>>,
@@ -84,7 +86,8 @@ struct Expedition<'a> {
     work: u64,
 }
 
-/// Runs the expedition with this number. `scenario_of` returns the scenario of a seed.
+/// Runs the expedition with this number. `scenario_of` returns the scenario of a seed. Runs go past the
+/// violations that `past` accepts.
 ///
 /// The outcome has the verdict, the seed and the route of the run that has ended the expedition, or else of the first
 /// run with a violation. Its actions, faults and coverage marks are sums over all runs.
@@ -92,6 +95,7 @@ pub(super) fn run_expedition<'s>(
     campaign: &Campaign<'_>,
     number: u64,
     scenario_of: &dyn Fn(u64) -> Cow<'s, Scenario>,
+    past: Option<Acceptance>,
     excused: &mut Excused,
     go_on: &dyn Fn(u64, Instant) -> bool,
 ) -> Outcome {
@@ -107,6 +111,7 @@ pub(super) fn run_expedition<'s>(
     let dice = RandomStream::new(number, "expedition");
     let mut it = Expedition {
         dice,
+        past,
         places: vec![None; CELLS],
         cells: Vec::new(),
         by_danger: Default::default(),
@@ -125,11 +130,12 @@ pub(super) fn run_expedition<'s>(
         else {
             break;
         };
-        let outcome = it.follow(&way, simulation, is_fresh, &|at| go_on(number, at));
+        let (outcome, is_accepted) = it.follow(&way, simulation, is_fresh, &|at| go_on(number, at));
         fresh_work += if is_fresh { it.work - before } else { 0 };
         if let Some(property) = outcome.verdict.property() {
-            let is_known = way.case.wanted.is_none() && way.case.scenario.expected(campaign.profile).names(property);
-            if !is_known || found.is_none() {
+            let is_named = way.case.scenario.expected(campaign.profile).names(property);
+            let is_known = if past.is_some() { is_accepted } else { way.case.wanted.is_none() && is_named };
+            if !is_known || is_named && found.is_none() {
                 found = Some((outcome, way.route.clone(), is_known));
             }
             if !is_known {
@@ -160,7 +166,7 @@ impl<'a> Expedition<'a> {
     fn begin(&mut self, case: &'a Case<'a>) -> (Rc<Way<'a>>, Simulation<'a>) {
         let is_plain = self.dice.one_in(PLAIN_ONE_IN);
         let route = self.draw_branch(0, is_plain.then_some(0)).appended_to(&Route::default());
-        let simulation = Simulation::unobserved(case, &route);
+        let simulation = Simulation::unobserved(case, &route).past(self.past);
         (Rc::new(Way { case, route, origin: None }), simulation)
     }
 
@@ -184,7 +190,7 @@ impl<'a> Expedition<'a> {
         let mut simulation = match (&cell.copy, &way.origin) {
             (Some(copy), _) => Simulation::clone(copy),
             (None, Some(origin)) => origin.branching(*Branch::all_of(&way.route).last().expect("a way has a branch")),
-            (None, None) => Simulation::unobserved(way.case, &way.route),
+            (None, None) => Simulation::unobserved(way.case, &way.route).past(self.past),
         };
         let before = simulation.actions;
         simulation.run_until(cell.after);
@@ -201,13 +207,14 @@ impl<'a> Expedition<'a> {
     }
 
     /// Lets a run go on, and notes its situations. A run from a branch mostly ends when it shows nothing new any more.
+    /// Also returns whether the violation of its outcome is an accepted one.
     fn follow(
         &mut self,
         way: &Rc<Way<'a>>,
         mut simulation: Simulation<'a>,
         is_fresh: bool,
         go_on: &dyn Fn(Instant) -> bool,
-    ) -> Outcome {
+    ) -> (Outcome, bool) {
         self.runs += 1;
         // Only whole runs have the liveness phase.
         let is_whole = self.dice.one_in(if is_fresh { 3 } else { 8 });
@@ -238,7 +245,7 @@ impl<'a> Expedition<'a> {
         });
         self.work += RUN_WORK + simulation.actions - before;
         self.excused.add(simulation.world.history().excused());
-        let outcome = simulation.outcome();
+        let (is_accepted, outcome) = (simulation.has_only_accepted(), simulation.outcome());
         match &mut self.total {
             Some(total) => add_run(total, &outcome),
             none => {
@@ -246,7 +253,7 @@ impl<'a> Expedition<'a> {
                     Some(Outcome { verdict: Verdict::Holds, passed: Vec::new(), losses: Vec::new(), ..outcome.clone() })
             }
         }
-        outcome
+        (outcome, is_accepted)
     }
 
     /// Notes that a run is in a situation. Returns whether that is new.

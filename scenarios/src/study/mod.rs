@@ -1,5 +1,7 @@
 //! Analyses of many runs: campaigns, witnesses, searches for mutants, and the behaviours that fix a violation.
 
+pub(crate) mod accepted_runs;
+pub(crate) mod accepting;
 pub(crate) mod campaign;
 pub(crate) mod check;
 pub(crate) mod confirm;
@@ -14,6 +16,7 @@ pub(crate) mod request;
 pub(crate) mod retest;
 mod root_causes;
 pub(crate) mod seed_causes;
+pub(crate) mod split_brains;
 pub(crate) mod tested;
 pub(crate) mod waits;
 pub(crate) mod witnesses;

@@ -11,6 +11,7 @@ use crate::trace::bisect::first_divergence;
 use model::excuse::Excused;
 use model::history::Property;
 use model::{Instant, Sink};
+use scenario_file::acceptance::Acceptance;
 use scenario_file::scenario::Scenario;
 use scenario_run::case::Case;
 use scenario_run::outcome::Verdict;
@@ -32,6 +33,7 @@ pub struct Study<'a> {
     is_generated: bool,
     is_guided: bool,
     is_past_expected: bool,
+    past: Option<Acceptance>,
     may_begin: &'a (dyn Fn() -> bool + Sync),
     go_on: GoOn<'a>,
 }
@@ -53,6 +55,7 @@ impl<'a> Study<'a> {
             is_generated: false,
             is_guided: false,
             is_past_expected: false,
+            past: None,
             may_begin: &|| true,
             go_on: &|_, _| true,
         }
@@ -70,10 +73,15 @@ impl<'a> Study<'a> {
         Study { is_guided, ..self }
     }
 
-    /// Lets no violation that the scenario expects end the campaign, or hide harm that the scenario forbids. A seed
-    /// with such a violation is run again to its end, and the forbidden harm of that run becomes its verdict.
+    /// Lets no violation that the scenario accepts end the campaign, or hide one that it does not. A seed with such a
+    /// violation is run again, up to the first that is not accepted.
     pub fn past_expected(self, is_past_expected: bool) -> Study<'a> {
         Study { is_past_expected, ..self }
+    }
+
+    /// Lets the runs of a guided search go past what `acceptance` accepts, whatever the scenario expects.
+    pub fn guided_past(self, acceptance: Option<Acceptance>) -> Study<'a> {
+        Study { past: acceptance, ..self }
     }
 
     /// Begins no further seed after `may_begin` has returned false.
@@ -169,7 +177,10 @@ impl<'a> Study<'a> {
     fn run_seed(&self, seed: u64, sink: &mut dyn Sink) -> SeedResult {
         let (mut report, unrepeatable) = if self.is_guided {
             let mut excused = Excused::default();
-            let outcome = run_expedition(self.campaign, seed, &|seed| self.scenario_of(seed), &mut excused, self.go_on);
+            let own = Some(Acceptance::of(self.campaign.scenario, self.campaign.profile));
+            let past = self.past.or(own.filter(|own| self.is_past_expected && own.is_strict));
+            let scenario_of = |seed| self.scenario_of(seed);
+            let outcome = run_expedition(self.campaign, seed, &scenario_of, past, &mut excused, self.go_on);
             (RunReport::of_expedition(outcome, excused), None)
         } else {
             self.run_plain_seed(&self.scenario_of(seed), seed, sink)
@@ -206,22 +217,19 @@ impl<'a> Study<'a> {
 
     /// See [`Study::past_expected`]. `first` is the report of the case, up to its first violation.
     fn look_past_expected(&self, case: Case<'_>, mut first: RunReport) -> RunReport {
-        let expected = case.scenario.expected(case.profile);
-        let Verdict::Violated(violation) = &first.outcome.verdict else { return first };
-        if !expected.names(violation.property.id()) {
+        let acceptance = Acceptance::of(case.scenario, case.profile);
+        if !matches!(&first.outcome.verdict, Verdict::Violated(it) if acceptance.accepts(it.symptom, &[])) {
             return first;
         }
-        if !case.scenario.limits_harm() || expected.names(Property::Up.id()) {
-            first.is_expected = true;
-            return first;
-        }
-        let case = Case { wanted: Some(Property::Up), ..case };
-        let mut whole = RunRequest::of(&case).go_on(|at| (self.go_on)(case.seed, at)).run();
-        if whole.outcome.verdict.holds() && !whole.outcome.stopped {
-            (whole.outcome, whole.is_expected) = (first.outcome, true);
+        let mut whole = RunRequest::of(&case).past(acceptance).go_on(|at| (self.go_on)(case.seed, at)).run();
+        if !whole.is_expected || whole.outcome.stopped {
             return whole;
         }
-        whole.outcome.passed = vec![violation.property];
-        whole
+        if case.scenario.limits_harm() && !acceptance.names(Property::Up) {
+            whole.outcome = first.outcome;
+            return whole;
+        }
+        (first.is_expected, first.accepted) = (true, whole.accepted);
+        first
     }
 }

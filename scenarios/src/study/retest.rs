@@ -18,6 +18,7 @@ use crate::trace::transfer::transfer_to;
 use crate::trace::{Claim, Origin, Replay, Trace};
 use model::external::External;
 use model::history::Property;
+use scenario_file::acceptance::Acceptance;
 use scenario_file::profile::ProfileName;
 use scenario_file::random::RandomStream;
 use scenario_file::route::Branch;
@@ -62,6 +63,8 @@ pub struct Retest {
     pub is_outdated: bool,
     /// The first violation that a search has found, and that is not that of the trace.
     pub other: Option<(u64, Verdict)>,
+    /// The first run with another failure that is a split brain, if the scenario of the trace does not name that.
+    pub split_brain: Option<Trace>,
 }
 
 impl Retest {
@@ -69,13 +72,18 @@ impl Retest {
         let mut is_outdated = false;
         let (mut run, origin) = find_run(trace, engine, &mut is_outdated, go_on);
         run.origin = if run.digest == trace.digest { Origin::Recorded } else { origin };
-        let mut retest = Retest { run, is_outdated, other: None };
+        let mut retest = Retest { run, is_outdated, other: None, split_brain: None };
+        if trace.verdict != Claim::Holds && retest.run.verdict == Claim::Holds {
+            retest.look_at_closest_run(go_on);
+        }
         // In a trace that needs its seed, an earlier harm of another kind would hide the recorded one in every run.
         if is_outdated && trace.verdict != Claim::Holds && trace.replay == Replay::ByActions {
             let case = retest.run.case();
             let verdict = replay(&retest.run, &case, &mut ()).verdict;
             if matches!(verdict, Verdict::Violated(_)) && !is_failure_of(trace, &verdict) {
-                (retest.other, retest.run) = (Some((case.seed, verdict)), Trace::head(&case, &Verdict::Holds, 0, 0));
+                let holding = Trace::head(&case, &Verdict::Holds, 0, 0);
+                let other = std::mem::replace(&mut retest.run, holding);
+                retest.consider(trace, other);
             }
         }
         if retest.is_open(trace) && trace.scenario.check.is_none() {
@@ -97,6 +105,32 @@ impl Retest {
             self.run = found;
         } else if !verdict.holds() {
             self.other.get_or_insert((found.seed, verdict));
+            self.note_split_brain(found);
+        }
+    }
+
+    fn note_split_brain(&mut self, mut run: Trace) {
+        if matches!(run.verdict, Claim::Violated(it) if unnamed_split_brain(&run.case(), [it]).is_some()) {
+            run.origin = Origin::Searched;
+            self.split_brain.get_or_insert(run);
+        }
+    }
+
+    /// The closest run has watched only the invariant of the trace, and may have gone past a split brain.
+    fn look_at_closest_run(&mut self, go_on: &dyn Fn() -> bool) {
+        let mut run = self.run.clone();
+        run.digest = 0;
+        for property in Property::ALL.iter().copied().filter(|it| Some(*it) != run.wanted) {
+            let case = Case { wanted: Some(property), ..run.case() };
+            let has_writers =
+                !run.scenario.vms.is_empty() || !run.scenario.lvm.is_empty() || run.scenario.pool.is_some();
+            if !property.rule().is_split_brain || property != Property::Exclusion && !has_writers || !go_on() {
+                continue;
+            }
+            let (replayed, found) = replay_and_record(&run, &case, &mut ());
+            if !replayed.verdict.holds() {
+                return self.note_split_brain(found);
+            }
         }
     }
 
@@ -108,7 +142,9 @@ impl Retest {
         let mut dice = RandomStream::new(trace.seed, "retest");
         for number in 0..SEARCHED_RUNS {
             let mut case = own.clone();
-            if number % 2 == 0 {
+            if number == 0 {
+                // Another failure of the adapted run may have kept the seed itself from being tried.
+            } else if number % 2 == 0 {
                 let after = dice.below(trace.actions + 1);
                 let branches = Branch::all_of_mut(&mut case.route);
                 branches.insert(
@@ -123,17 +159,35 @@ impl Retest {
                 actions += SLICE;
                 actions < SEARCHED_ACTIONS && go_on()
             };
-            let Some(verdict) = RunRequest::of(&case).go_on(has_time).verdict() else { break };
+            let request = RunRequest::of(&case).go_on(has_time);
+            let (verdict, passed) = if case.wanted == Some(Property::Exclusion) {
+                (request.verdict(), Vec::new())
+            } else {
+                let outcome = request.run().outcome;
+                ((!outcome.stopped).then_some(outcome.verdict), outcome.passed)
+            };
+            let Some(verdict) = verdict else { break };
+            let violated = passed.into_iter().chain(verdict.property().and_then(Property::from_id));
+            if let wanted @ Some(_) = unnamed_split_brain(&case, violated).filter(|_| self.split_brain.is_none()) {
+                self.note_split_brain(record_while(&Case { wanted, ..case.clone() }, &mut (), go_on).1);
+            }
             if is_failure_of(trace, &verdict) {
                 return self.consider(trace, record_while(&case, &mut (), go_on).1);
             } else if !verdict.holds() && case.route.is_plain() {
                 self.other.get_or_insert((case.seed, verdict));
             }
         }
-        if let Some((case, _)) = search_guided(&own, go_on).filter(|(_, verdict)| is_failure_of(trace, verdict)) {
-            self.consider(trace, record_while(&case, &mut (), go_on).1);
+        if let Some((case, verdict)) = search_guided(&own, go_on) {
+            let found = record_while(&case, &mut (), go_on).1;
+            if is_failure_of(trace, &verdict) { self.consider(trace, found) } else { self.note_split_brain(found) }
         }
     }
+}
+
+/// Returns the first split brain among the `violated` invariants of a run, unless its scenario names that.
+fn unnamed_split_brain(case: &Case<'_>, violated: impl IntoIterator<Item = Property>) -> Option<Property> {
+    let first = violated.into_iter().find(|property| property.rule().is_split_brain);
+    first.filter(|first| !Acceptance::of(case.scenario, case.profile).strictly().names(*first))
 }
 
 /// Whether a verdict has the invariant and the symptom of a trace. If the trace names no symptom, the invariant decides.
@@ -225,7 +279,8 @@ fn search_guided<'a>(case: &Case<'a>, go_on: &dyn Fn() -> bool) -> Option<(Case<
     };
     let campaign =
         Campaign { scenario, profile, seeds: 0..1, jobs: 1, stop_at_violation: true, prepare: Some(&prepare) };
-    let found = run_expedition(&campaign, 0, &|_| Cow::Borrowed(scenario), &mut Default::default(), &|_, _| go_on());
+    let found =
+        run_expedition(&campaign, 0, &|_| Cow::Borrowed(scenario), None, &mut Default::default(), &|_, _| go_on());
     let route = found.guidance.filter(|_| !found.verdict.holds())?.route;
     Some((Case { route, ..campaign.case(scenario, found.seed) }, found.verdict))
 }

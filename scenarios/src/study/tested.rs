@@ -1,13 +1,14 @@
 //! The one judge of "was this tested?". Runs without a violation prove a scenario's limits on harm only if its VMs have
 //! run, its faults have happened, and their consequences are over. A *blind spot* is a way in which the runs fall short of that.
 
+use crate::study::accepted_runs::AcceptedRuns;
 use lease_core::printable::shown;
 use model::holders::Protected;
 use model::manager::PowerManagement;
 use model::setup::{HostSet, Process, ResourceIx};
 use scenario_file::faults::{Fault, Trigger};
 use scenario_file::moments;
-use scenario_file::origin::is_users;
+use scenario_file::origin::is_own;
 use scenario_file::reader::{BadScenario, MistakeKind};
 use scenario_file::scenario::{Scenario, ScriptedEvent};
 use scenario_run::report::{OnItsWay, RunReport};
@@ -25,6 +26,9 @@ pub struct Tested {
     /// In how many of them a fault hit a host that held a lease or ran a VM.
     runs_with_hit: u64,
     blind_spots: Vec<BlindSpot>,
+    /// `None`: no run has gone past a violation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub accepted: Option<AcceptedRuns>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -76,6 +80,9 @@ impl Tested {
         }
         self.runs += 1;
         self.runs_with_hit += u64::from(report.has_hit_holder);
+        if report.is_expected {
+            self.accepted.get_or_insert_default().add(&AcceptedRuns::of(scenario, report));
+        }
         // A violation has answered the question.
         if report.ends_campaign() || report.breaks_limits {
             return;
@@ -151,6 +158,9 @@ impl Tested {
     pub fn merge(&mut self, later: &Tested) {
         self.runs += later.runs;
         self.runs_with_hit += later.runs_with_hit;
+        if let Some(later) = &later.accepted {
+            self.accepted.get_or_insert_default().add(later);
+        }
         for spot in &later.blind_spots {
             self.add_spot(spot.clone());
         }
@@ -161,6 +171,10 @@ impl Tested {
             Some(known) => known.runs += spot.runs,
             None => self.blind_spots.push(spot),
         }
+    }
+
+    pub fn runs(&self) -> u64 {
+        self.runs
     }
 
     pub fn has_runs(&self) -> bool {
@@ -324,7 +338,7 @@ impl Tested {
 /// Whether the scenario has a limit that such a blind spot can leave undecided.
 fn bears_on_limits(kind: SpotKind, scenario: &Scenario) -> bool {
     let bears_on_time = matches!(kind, SpotKind::NotBack | SpotKind::NeverRan | SpotKind::LateEvent);
-    scenario.limits_harm() || bears_on_time && limits_time(scenario) && is_users(scenario)
+    scenario.limits_harm() || bears_on_time && limits_time(scenario) && is_own(scenario)
 }
 
 /// Whether the scenario has `restart_within` or `active_within`.
@@ -431,7 +445,7 @@ fn spots_of_run(scenario: &Scenario, report: &RunReport) -> Vec<(SpotKind, Strin
     if scenario.manager.power_management == PowerManagement::Lies && !report.has_fenced {
         of_user.push((SpotKind::NeverFenced, String::new()));
     }
-    if !of_user.is_empty() && is_users(scenario) {
+    if !of_user.is_empty() && is_own(scenario) {
         blind_spots.append(&mut of_user);
     }
     let mut seen = Vec::new();

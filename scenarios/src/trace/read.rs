@@ -306,7 +306,7 @@ impl<'a> Reader<'a> {
         if text.is_empty() {
             return Err(self.error_expecting("the scenario, each line after \"| \""));
         }
-        let scenario = Scenario::parse(name, &self.file, &text);
+        let scenario = scenario_file::origin::parse_stored(name, &self.file, &text);
         // The error counts lines from the start of the scenario, but the user needs the line of the trace.
         let scenario =
             scenario.map_err(|bad| BadTrace { file: bad.file, line: lines_before + bad.line, what: bad.what })?;

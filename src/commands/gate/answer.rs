@@ -65,7 +65,7 @@ impl Answer<'_> {
     /// Returns the lines that say what was tested and what was not, for a green and for a red gate.
     fn notes(&self, with_self_test: bool) -> String {
         let (checked, invocation) = (&self.findings.checked, &self.work.invocation);
-        let mut notes = self.findings.faults() + &self.findings.warnings();
+        let mut notes = self.findings.accepted() + &self.findings.faults() + &self.findings.warnings();
         notes += &report::passed_traces(checked);
         notes += &invocation.settings_line();
         if let Some(sentence) = self.findings.unused_settings(invocation) {

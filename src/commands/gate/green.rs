@@ -5,6 +5,7 @@ use crate::harness::gate::checked::GateCheck;
 use crate::harness::gate::minimum::Findings;
 use crate::harness::gate::plan::Depth;
 use lease_core::printable::shown;
+use model::history::Property;
 use reports::outcome;
 use reports::proof::Checker;
 use scenarios::conversations::{Conversation, conversations, conversations_of_sanlock_5};
@@ -28,6 +29,16 @@ pub(super) fn text(findings: &Findings<'_>, depth: Depth, seconds: u64, is_verbo
     }
     text += &report::allowed_harm(checked);
     text += &stale::replaced(checked);
+    text += &match findings.runs_of_budget {
+        None => String::new(),
+        Some(0) => {
+            "The budget bought no run. It does not apply to traces, to worlds, or to a scenario that exists to fail.\n"
+                .to_owned()
+        }
+        Some(runs) => {
+            format!("The budget went into {}, which found nothing unexpected.\n", counted(runs, "further run"))
+        }
+    };
     if is_verbose {
         text += &further_work(findings);
     }
@@ -56,6 +67,7 @@ fn work_done(checked: &[GateCheck<'_>]) -> String {
 fn has_no_split_brain(checked: &[GateCheck<'_>]) -> bool {
     let may_have_one = |check: &GateCheck<'_>| {
         check.judged.property.is_some()
+            || !check.warnings.is_empty()
             || check.retested.is_some()
             || check.answer.is_some()
             || check.harm.has_shared_writers()
@@ -66,12 +78,22 @@ fn has_no_split_brain(checked: &[GateCheck<'_>]) -> bool {
 /// Returns a line that names the worst of the violations that their scenarios expect. Empty: there are none.
 fn accepted_violations(checked: &[GateCheck<'_>]) -> String {
     let known: Vec<_> = checked.iter().map(|check| &check.judged).filter(|judged| judged.property.is_some()).collect();
-    let Some(worst) = known.iter().min_by_key(|judged| outcome::worst_first(judged)) else { return String::new() };
+    let listed = known.iter().flat_map(|judged| {
+        let is_seen = |id: &&&str| {
+            judged.violations.iter().any(|it| it.property == **id) || judged.property.as_deref() == Some(id)
+        };
+        judged
+            .expected_properties
+            .iter()
+            .filter(is_seen)
+            .filter_map(move |id| Some((judged, Property::from_id(id)?.rule())))
+    });
+    let Some((worst, rule)) = listed.min_by_key(|(_, rule)| rule.rank) else { return String::new() };
     let seen = match known.len() {
         1 => "It did see a failure, which passes because [expect] lists it. That is".to_owned(),
         count => format!("It did see {count} failures, which pass because [expect] lists them. The worst is"),
     };
-    format!("{seen} in {} ({}): {}.\n", shown(&worst.scenario), worst.engine(), outcome::headline(worst))
+    format!("{seen} in {} ({}): {}.\n", shown(&worst.scenario), worst.engine(), rule.can)
 }
 
 /// Counts the runs that have no verdict: the guided ones, those of variants and of `--budget`, and the sequences.

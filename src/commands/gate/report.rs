@@ -6,8 +6,8 @@ use crate::commands::check;
 use crate::harness::campaigns::Subject;
 use crate::harness::gate::checked::{GateCheck, own_harm};
 use crate::harness::gate::plan::Depth;
-use crate::harness::origin::is_generated;
-use crate::harness::origin::is_own;
+use crate::harness::gate::variation::Variation;
+use crate::invocation::Invocation;
 use crate::selection::command_line;
 use lease_core::printable::shown;
 use model::history::Property;
@@ -15,7 +15,9 @@ use reports::harm::{HarmIn, how_to_forbid};
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use reports::{outcome, table};
 use scenarios::conversations::Different;
-use scenarios::{Gaps, seed_of_generated};
+use scenarios::origin::is_generated;
+use scenarios::origin::is_own;
+use scenarios::{Gaps, hard_cases, seed_of_generated};
 use std::fmt::Write as _;
 use std::path::Path;
 use text::number::counted;
@@ -97,7 +99,12 @@ pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different]) -> String 
 fn what_to_do(worst: &GateCheck<'_>, wrong: &[&GateCheck<'_>]) -> String {
     let mut text = format!("What to do. {}\n", first_step(worst));
     if !worst.is_stale() {
-        text += &witness_command(worst.scenario, &worst.judged, &worst.invocation);
+        // `expect` finds a new cause from the file itself.
+        let without_fixes = Invocation { behaviours: String::new(), ..worst.invocation.clone() };
+        text += &witness_command(worst.scenario, &worst.judged, &without_fixes);
+        if matches!(worst.variation, Variation::Fixes(_)) && worst.judged.guided.is_some() {
+            text += "With --verbose, it prints the name of the bug. To accept that, add it to split_brain_causes under [expect].\n";
+        }
     }
     text += &stale::pinned(worst);
     text += &stale::renewal(wrong);
@@ -116,8 +123,8 @@ fn first_step(worst: &GateCheck<'_>) -> &'static str {
         "Check that your change was meant to alter the states of this world."
     } else if judged.has_own_failure() || judged.unrepeatable.is_some() && judged.sanlock.is_none() {
         "This is a bug of leaselab. Please report it, with the command after \"Again:\"."
-    } else if !worst.warnings.is_empty() && judged.property.is_some() {
-        "The engine still has a failure like the recorded one, perhaps from another flaw. This test fails until it has \
+    } else if worst.retested.is_some() && !worst.warnings.is_empty() && judged.property.is_some() {
+        "The engine still has a failure like the recorded one, or a split brain, perhaps from another flaw. This test fails until it has \
          none. The command after \"Again:\" repeats only this part of the test."
     } else if worst.retested.is_some() && judged.property.is_some() {
         "The recorded run still fails, and this test fails with it until its cause is fixed. The command after \
@@ -201,8 +208,12 @@ fn advice_to_pin(wrong: &[&GateCheck<'_>]) -> Option<String> {
         // A variant has no file in which a seed could be pinned.
         let has_file = check.scenario.file != check.scenario.name || is_own(check.scenario);
         // A pinned seed has the moment that the file states.
-        let is_missed =
-            |seed: &u64| check.outage_delay.is_none() && *seed >= quick_seeds && !check.scenario.pinned.contains(seed);
+        let is_missed = |seed: &u64| {
+            check.variation == Variation::None
+                && !hard_cases::is_hard(*seed)
+                && *seed >= quick_seeds
+                && !check.scenario.pinned.contains(seed)
+        };
         check
             .judged
             .seed

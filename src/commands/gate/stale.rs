@@ -2,13 +2,13 @@
 //! the engine of nothing.
 
 use crate::harness::gate::checked::GateCheck;
-use crate::harness::origin::is_own;
 use crate::harness::renewal::SEEDS;
 use crate::selection::word;
 use lease_core::printable::shown;
 use reports::account::rule;
 use reports::results::{CampaignVerdict, WitnessAdvice};
 use scenarios::conversations::Different;
+use scenarios::origin::is_own;
 use scenarios::{ProfileName, SEARCHED};
 use std::collections::BTreeSet;
 use text::number::counted;
@@ -74,12 +74,12 @@ pub(super) fn of_catalogue(checked: &[GateCheck<'_>], different: &[Different]) -
 
 /// Says, for a green gate, that other seeds have stood in for stale witnesses. Empty: none is stale.
 pub(super) fn replaced(checked: &[GateCheck<'_>]) -> String {
-    let stale =
-        checked.iter().filter(|check| check.is_stale()).map(|check| &check.scenario.file).collect::<BTreeSet<_>>();
+    let found = || checked.iter().filter(|check| check.is_stale() && check.lost_violations().is_empty());
+    let stale = found().map(|check| &check.scenario.file).collect::<BTreeSet<_>>();
     if stale.is_empty() {
         return String::new();
     }
-    let (count, words) = (counted(stale.len() as u64, "scenario"), words(checked.iter()).join(" "));
+    let (count, words) = (counted(stale.len() as u64, "scenario"), words(found()).join(" "));
     let own = if words.is_empty() { words } else { format!(" To update that:\n  leaselab expect {words} --renew") };
     format!(
         "In {count}, a known problem now shows in another run than the file names.{own}\n{}",

@@ -2,9 +2,9 @@
 
 use super::baseline::runs::NotedRuns;
 use crate::harness::gate::plan::Depth;
-use crate::harness::origin::is_own;
 use crate::harness::supervisor::{Supervisor, Update};
 use crate::progress::Progress;
+use scenarios::origin::is_own;
 use text::wrap::{self, WIDTH};
 
 pub(super) struct Watcher<'a> {

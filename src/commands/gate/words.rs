@@ -2,10 +2,9 @@
 
 use super::{last_steps, stale};
 use crate::described::{self, DescribedRun, violating_case, wanted_past_others};
-use crate::harness::canary;
 use crate::harness::gate::checked::GateCheck;
 use crate::harness::gate::plan::{SEARCH, is_of_user};
-use crate::harness::origin::{is_generated, is_own};
+use crate::harness::gate::variation::Variation;
 use crate::interrupt;
 use crate::run_files::again;
 use crate::selection::word;
@@ -13,9 +12,11 @@ use lease_core::printable::quoted;
 use model::history::Property;
 use reports::account::Account;
 use reports::outcome::{self, lacks_expected_violation};
-use reports::results::CampaignVerdict;
+use reports::results::{CampaignVerdict, Expectation};
+use scenarios::acceptance::Acceptance;
 use scenarios::cause::{Effort, FlawSearch};
-use scenarios::{Case, Run, Trace, Verdict};
+use scenarios::origin::{Provenance, is_generated, is_own, provenance};
+use scenarios::{Case, Run, Trace, Verdict, hard_cases};
 
 impl GateCheck<'_> {
     /// Returns the account of the run that shows the violation. `None`: there is no such run.
@@ -28,7 +29,7 @@ impl GateCheck<'_> {
     /// not tested.
     pub(crate) fn headline(&self) -> String {
         let judged = &self.judged;
-        let is_canary = self.scenario.name == canary::NAME && !is_own(self.scenario);
+        let is_canary = provenance(self.scenario) == Provenance::Canary;
         match judged.verdict {
             _ if judged.unrepeatable.is_some() => outcome::headline(judged),
             CampaignVerdict::Violated => {
@@ -64,19 +65,24 @@ impl GateCheck<'_> {
     pub(crate) fn again(&self) -> String {
         let GateCheck { scenario, profile, judged, answer, mutant, invocation, .. } = self;
         let mutant_option = mutant.map_or(String::new(), |mutant| format!(" --mutant {}", mutant.name()));
+        let has_hard_witness =
+            scenario.expected(*profile).witnesses().iter().filter_map(|it| it.seed).any(hard_cases::is_hard);
         match judged.seed {
             _ if self.retested.is_some() => {
                 format!("leaselab replay {} --expect holds{}", quoted(&judged.scenario), invocation.programs)
             }
             // A search has no seed.
             _ if answer.is_some() => {
-                let is_only_rule =
-                    answer.as_ref().is_some_and(|answer| answer.proof.rules == [Property::Exclusion.id()]);
-                let only = if is_only_rule { " --property I-EX" } else { "" };
+                let only = match answer.as_ref().map(|answer| &answer.proof.rules[..]) {
+                    Some([id]) if Property::from_id(id).is_some_and(|it| it.rule().is_split_brain) => {
+                        format!(" --property {id}")
+                    }
+                    _ => String::new(),
+                };
                 let words = if scenario.check.is_some() { word(scenario) } else { invocation.words(scenario) };
                 format!("leaselab check {words} --profile {profile}{only}{mutant_option}")
             }
-            _ if lacks_expected_violation(judged) => {
+            _ if lacks_expected_violation(judged) || self.is_stale() && has_hard_witness => {
                 format!("leaselab simulate {} --profile {profile}{mutant_option}", invocation.words(scenario))
             }
             Some(seed) => {
@@ -148,7 +154,7 @@ impl GateCheck<'_> {
         }
         described::failure(&self.judged, self.profile, self.account(), &self.again())
             + &self.known_flaw()
-            + &self.moment()
+            + &self.circumstances()
             + &self.last_steps()
             + &self.crash_report()
     }
@@ -171,14 +177,43 @@ impl GateCheck<'_> {
         }
     }
 
-    /// Empty unless the gate has moved the faults of the failing run.
-    fn moment(&self) -> String {
-        let Some(micros) = self.outage_delay else { return String::new() };
-        format!(
-            "In this run, the faults begin {} s later than the file says. The gate tries all moments between two \
-             renewals of a lease, because a real outage can begin at any of them.\n",
-            micros as f64 / 1e6
-        )
+    /// Says how the failing run differs from an ordinary one, and why `[expect]` does not cover it.
+    fn circumstances(&self) -> String {
+        let mut text = match &self.variation {
+            Variation::None => String::new(),
+            Variation::OutageDelay(micros) => format!(
+                "In this run, the faults begin {} s later than the file says. The gate tries all moments between two \
+                 renewals of a lease, because a real outage can begin at any of them.\n",
+                *micros as f64 / 1e6
+            ),
+            Variation::Fixes(bugs) => format!(
+                "This split brain has a new cause: it happens although the accepted bugs are fixed ({}).\n",
+                bugs.join(", ")
+            ),
+        };
+        if self.judged.seed.is_some_and(hard_cases::is_hard) {
+            text += "This seed is a hard case: it takes values from the ends of their ranges, and puts random faults \
+                     close together.\n";
+        }
+        let expected = self.scenario.expected(self.profile);
+        let is_accepting = is_own(self.scenario) && self.retested.is_none() && !expected.witnesses().is_empty();
+        let violated = self.judged.property.as_deref().and_then(Property::from_id).filter(|_| is_accepting);
+        match (
+            violated.filter(|_| self.judged.standing == Expectation::Unexpected),
+            Acceptance::of(self.scenario, self.profile).record.harm,
+        ) {
+            (Some(Property::Up), Some(harm)) => {
+                text += &format!("[expect] accepts only this harm: {}.\n", harm.words().join(", "))
+            }
+            (Some(property), _) if property.rule().is_split_brain && !expected.names(property.id()) => {
+                text += "A split brain passes only if [expect] names it, even after a failure that it lists.\n";
+                if self.scenario.check.is_some() {
+                    text += &format!("To accept it, write there: {} = \"{expected}, {property}\"\n", self.profile);
+                }
+            }
+            _ => {}
+        }
+        text
     }
 
     /// Empty for a user's own scenario, where the mistake is not in the code, unless it takes a fix out of the engine.

@@ -4,6 +4,7 @@ use super::Arguments;
 use super::baseline::{Comparison, EngineBaseline};
 use super::real::{RealGate, Results};
 use super::watcher::Watcher;
+use crate::harness::campaigns::Subject;
 use crate::harness::canary;
 use crate::harness::gate::guided;
 use crate::harness::gate::minimum::{self, Findings, GateOptions};
@@ -45,9 +46,12 @@ impl<'a> Work<'a> {
         let settings = arguments.settings.value();
         let invocation = Invocation { settings, programs: arguments.real.given(), ..Invocation::default() };
         let mut inputs = Inputs::sort(&arguments.scenarios, &arguments.add_traces)?;
-        let traces = inputs.traces.iter().map(|file| Regression::read(file, programs.as_ref()));
+        let traces = inputs.traces.iter().map(|file| Regression::read(file, programs.as_ref(), arguments.profile));
         let traces = traces.collect::<Result<Vec<_>, _>>()?;
         let is_catalogue = arguments.is_catalogue();
+        if is_catalogue && arguments.first_seed.is_some() && arguments.budget.is_none() {
+            return Err(Misuse::new("--first-seed: expected a scenario or --budget, found neither"));
+        }
         let mut select = |kind| {
             let has_scenarios = is_catalogue || !inputs.scenarios.is_empty();
             let scenarios = if has_scenarios { selection::read(&inputs.scenarios, kind)? } else { Vec::new() };
@@ -61,7 +65,7 @@ impl<'a> Work<'a> {
         let (selection, real, impossible) = match programs {
             None if is_catalogue => (Selection::catalogue(options.depth), None, Vec::new()),
             None => {
-                let named = Selection::named(select(Kind::Any)?, options.depth);
+                let named = Selection::named(select(Kind::Any)?, options.depth).under(arguments.profile)?;
                 (
                     Selection {
                         has_settings: invocation.settings.is_some(),
@@ -135,7 +139,17 @@ impl<'a> Work<'a> {
         if self.real.is_some() || findings.is_red() || interrupt::interrupted() {
             return;
         }
+        let budget = (budget, self.arguments.first_seed.unwrap_or(self.options.first_seed));
         let searched = guided::spend(&self.selection, self.options, budget, &Progress::new("seeds", None, is_quiet));
+        for check in findings.checked.iter_mut().filter(|check| check.tested.has_runs()) {
+            let subject = Subject { scenario: check.scenario, profile: check.profile };
+            if subject.goes_past_expected() && !guided::is_searched(subject, &self.selection) {
+                check
+                    .warnings
+                    .push(format!("The budget was not spent on {}, because [run] names no profile.", check.profile));
+            }
+        }
+        findings.runs_of_budget = Some(searched.runs);
         findings.further_runs += searched.runs;
         findings.further_excused.add(&searched.excused);
         findings.checked.extend(searched.wrong);

@@ -40,11 +40,15 @@ pub(super) fn after_replay(
     screen: &mut Screen,
 ) -> Result<Option<u8>, Misuse> {
     interrupt::listen();
-    let (run, warnings) = retest::run(trace, &EngineUnderTest::Recorded, &interrupt::Interrupts);
+    let (run, mut warnings) = retest::run(trace, &EngineUnderTest::Recorded, &interrupt::Interrupts);
     // Without a symptom, a search may have found another bug. That does not outweigh a replay in which every action fit.
     let has_fit = trace.way_of_replay() == Replay::ByActions && replayed.skipped == 0 && replayed.by_itself == 0;
     if has_fit && run.origin() == Origin::Searched && trace.symptom().is_none() && trace.scenario.check.is_none() {
         return Ok(None);
+    }
+    if trace.way_of_replay() == Replay::ByActions {
+        let literal = Claim::of(&replayed.verdict);
+        warnings.push(format!("If you have edited the trace: its actions, taken as written, give \"{literal}\"."));
     }
     print(trace, &EngineUnderTest::Recorded, (run, warnings), arguments, screen).map(Some)
 }
@@ -73,8 +77,8 @@ fn print(
             _ => "repeated the recorded requests and faults, and simulated the original run again",
         };
         screen.with_headline(Severity::Good).prose(&format!(
-            "The recorded failure no longer occurs.\n{engine}To find it, leaselab {tried}. It looked for no other \
-             failure.\n"
+            "The recorded failure no longer occurs.\n{engine}To find it, leaselab {tried}. Of other failures, it \
+             looked only for a split brain.\n"
         ))?;
     } else {
         refresh_story(&mut run);

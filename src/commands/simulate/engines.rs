@@ -8,13 +8,13 @@ use crate::answers::Finished;
 use crate::described::{DescribedRun, Listener};
 use crate::harness::budget::Budget;
 use crate::harness::campaigns::{self, CampaignOptions, Judged, Seeds, Subject};
-use crate::harness::origin::is_own;
 use crate::harness::worse;
 use crate::progress::Progress;
 use model::history::Property;
 use reports::outcome;
 use reports::results::{Expectation, ViolatedProperty};
 use reports::verdict::CampaignFacts;
+use scenarios::origin::is_own;
 use scenarios::{Case, ProfileName, Scenario};
 
 /// Without a budget, the search for a worse violation ends after about this many actions.
@@ -220,10 +220,10 @@ fn search_on(
     // The search always begins with the violating seed.
     let seeds = if let Seeds::One(seed) = options.seeds { seed..seed } else { seeds };
     let actions_max = if options.budget.is_some() { u64::MAX } else { WORSE_ACTIONS };
-    let (first, progress) = (judged.property.clone(), Progress::new("seeds", None, is_quiet));
+    let (first, progress) = ((judged.property.clone(), judged.standing), Progress::new("seeds", None, is_quiet));
     finished.searched_on = worse::search(*subject, &mut facts, (seeds, actions_max), options, budget, &progress);
     *judged = facts.judge();
-    if judged.property != first {
+    if (judged.property.clone(), judged.standing) != first {
         finished.run = None;
     }
 }

@@ -1,14 +1,13 @@
 //! `expect --renew`, and `expect` for a world: updates stale seeds and state counts, in all files or in none.
 
 use super::Arguments;
-use crate::destination::Destination;
 use crate::harness::gate::plan::{Depth, has_few_states};
 use crate::harness::renewal::{self, Baseline, Renewal};
 use crate::interrupt;
 use crate::misuse::Misuse;
 use crate::progress::Progress;
 use crate::screen::Screen;
-use crate::selection::word;
+use crate::selection::{file_to_rewrite, word};
 use lease_core::printable::shown;
 use scenarios::{ProfileName, Scenario};
 use std::path::Path;
@@ -50,11 +49,12 @@ pub(super) fn run(
             if !Path::new(&new.file).is_file() {
                 return Err(Misuse::new(format_args!("{}: expected a file to renew, found none", new.file)));
             }
-            changed.push((Destination::replacing(Path::new(&new.file))?, new.text));
+            changed.push((old, new.text));
         }
     }
     drop(progress);
-    for (file, text) in &changed {
+    let destinations = changed.iter().map(|(old, _)| file_to_rewrite(old)).collect::<Result<Vec<_>, _>>()?;
+    for (file, (_, text)) in destinations.iter().zip(&changed) {
         file.write_text(text)?;
     }
     screen.lines(&format!("Renewed {} of {}.\n{report}", changed.len(), counted(files.len() as u64, "file")))?;

@@ -3,6 +3,7 @@
 //! The first question is whether two hosts can own the lease. So after a lesser violation the searches go on, for that
 //! rule alone. All bounds are numbers of states, and one thread searches, so the answer is the same on each machine.
 
+use super::past_expected::search_past_expected;
 use super::path_needs;
 use super::search::{Answer, CheckerChoice, STATERIGHT_MEMORY, SearchOptions, Subject, search};
 use super::spaces::watched;
@@ -56,7 +57,9 @@ impl<'a> FileSubject<'a> {
     /// Searches the file's own world, or else the derived ones.
     pub(crate) fn search(&self, options: &SearchOptions, supervisor: &dyn Supervisor) -> Result<Answer, Misuse> {
         match self.scenario.check {
-            Some(_) => search(&self.in_world(self.scenario, &self.plan_of(self.scenario)?), options, supervisor),
+            Some(_) => {
+                search_past_expected(&self.in_world(self.scenario, &self.plan_of(self.scenario)?), options, supervisor)
+            }
             None => search_derived(self, options, supervisor),
         }
     }

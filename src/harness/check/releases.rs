@@ -2,7 +2,6 @@
 
 use super::FileSubject;
 use super::search::{CheckerChoice, SearchOptions, search};
-use crate::harness::origin::is_own;
 use crate::harness::supervisor::Supervisor;
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;
@@ -10,6 +9,7 @@ use model::checker::search::Order;
 use model::history::Property;
 use reports::proof::OtherRelease;
 use reports::results::{CampaignVerdict, CheckResult};
+use scenarios::origin::is_own;
 use scenarios::{CheckPlan, ProfileName};
 
 /// Returns each release that breaks a rule in the subject's world, or that was not decided. Without `may_search`, only

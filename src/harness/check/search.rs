@@ -7,7 +7,6 @@
 use super::memory;
 use super::spaces::{AnySpace, with_space};
 use super::stuck::StuckStates;
-use crate::harness::origin::is_own;
 use crate::harness::stopwatch::Stopwatch;
 use crate::harness::supervisor::{Supervisor, Update};
 use crate::misuse::Misuse;
@@ -22,6 +21,7 @@ use reports::proof::{Checker, Proof, describe_cluster};
 use reports::results::{CheckResult, Expectation};
 use reports::searched::{Owners, Search, SearchExtent, Searched};
 use reports::story::Story;
+use scenarios::origin::is_own;
 use scenarios::{Case, CheckPlan, Claim, Expected, Followed, Gaps, ProfileName, Ruling, Scenario, Trace, follow_to};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -170,6 +170,8 @@ pub(crate) struct Answer {
     pub(crate) stopped: Option<Stop>,
     /// Whether the engine uses a value that the search has erased, so that the search proves nothing.
     uses_erased_value: bool,
+    /// Whether a violation has ended the search before it could rule out a split brain.
+    pub(super) may_hide_split_brain: bool,
     /// The stuck states, if the user has asked for them and the search was complete.
     pub(crate) stuck: Option<StuckStates>,
 }
@@ -182,7 +184,12 @@ impl Answer {
 
     /// Returns the warnings about a user's world.
     pub(crate) fn warnings(&self, world: &Scenario) -> impl Iterator<Item = String> {
-        self.untested_owners(world).map(str::to_owned).into_iter().chain(self.stale_count(world))
+        let is_split_brain = |id: &&str| Property::from_id(id).is_some_and(|it| it.rule().is_split_brain);
+        let accepts_one =
+            self.ruling == Ruling::ViolatedAsExpected && self.judged.expected_properties.iter().any(is_split_brain);
+        let by_invariant = (accepts_one && world.check.is_some() && is_own(world))
+            .then_some("A world accepts a split brain by invariant, whatever its cause.");
+        self.untested_owners(world).into_iter().chain(by_invariant).map(str::to_owned).chain(self.stale_count(world))
     }
 
     fn stale_count(&self, world: &Scenario) -> Option<String> {
@@ -199,7 +206,9 @@ impl Answer {
     /// Returns a warning if a user's world has passed by a lesser violation that it expects. Such a world may be endless
     /// behind that violation, so only the user can ask for more.
     fn untested_owners(&self, world: &Scenario) -> Option<&'static str> {
-        let may_hide_them = self.has_lesser_violation() && self.proof.rules.contains(&Property::Exclusion.id());
+        let may_hide_them = self.may_hide_split_brain
+            && self.has_lesser_violation()
+            && self.proof.rules.contains(&Property::Exclusion.id());
         (may_hide_them && world.check.is_some() && is_own(world) && self.judged.standing == Expectation::Expected).then_some(
             "Warning: the search has ended at the expected violation. To search on for two owners, give `leaselab check` \
              the option --property I-EX.",
@@ -447,7 +456,19 @@ fn search_space<S: Whole>(
         proof.confirmed_by = Some(Checker::Leaselab);
     }
     let (order, stopped, uses_erased_value) = (visited.order, outcome.stopped.clone(), erased.is_some());
-    Answer { judged, ruling, order, complete_up_to_steps, found, proof, stopped, uses_erased_value, stuck }
+    let may_hide_split_brain = judged.property.is_some();
+    Answer {
+        judged,
+        ruling,
+        order,
+        complete_up_to_steps,
+        found,
+        proof,
+        stopped,
+        uses_erased_value,
+        may_hide_split_brain,
+        stuck,
+    }
 }
 
 /// Says how our own search differs from one of stateright that holds in so many `states`. `None`: they agree.

@@ -2,10 +2,10 @@
 
 use super::minimum::GateOptions;
 use super::plan::{SEARCH, is_of_user};
+use super::variation::Variation;
 use crate::harness::budget::Budget;
-use crate::harness::campaigns::{Judged, Seeds, Subject, violated_property};
+use crate::harness::campaigns::{self, CampaignOptions, Judged, Seeds, Subject, violated_property};
 use crate::harness::check::Answer;
-use crate::harness::origin::is_own;
 use crate::harness::supervisor::Supervisor;
 use crate::harness::worse;
 use crate::invocation::Invocation;
@@ -15,9 +15,10 @@ use model::history::Property;
 use reports::account::Account;
 use reports::harm::HarmIn;
 use reports::outcome::lacks_expected_violation;
-use reports::results::{CheckResult, Expectation, WitnessAdvice};
+use reports::results::{CheckResult, Expectation, Extent, WitnessAdvice};
 use reports::tested::TestedIn;
 use reports::verdict::CampaignFacts;
+use scenarios::origin::is_own;
 use scenarios::{Case, ProfileName, Ruling, RunRequest, Scenario, Tested, Trace};
 use std::sync::OnceLock;
 
@@ -38,16 +39,18 @@ pub(crate) struct GateCheck<'a> {
     pub(crate) answer: Option<Answer>,
     /// The repeated run, if the verdict is about a trace.
     pub(crate) retested: Option<Trace>,
-    /// Sentences about a trace that no longer fits the engine.
+    /// Sentences about a trace that no longer fits the engine, or about a failure that does not count.
     pub(crate) warnings: Vec<String>,
+    /// How many hard cases had a failure that the file lists.
+    pub(crate) accepted_hard_cases: u64,
     /// In how many runs a search has found no split brain after a lesser violation.
     pub(crate) searched_on: Option<u64>,
     /// The deliberate bug in the engine, if any.
     pub(crate) mutant: Option<Mutant>,
     /// The options that the commands about this verdict repeat.
     pub(crate) invocation: Invocation,
-    /// By how many microseconds the gate has postponed the faults of the user's file to get `scenario`. `None`: it has not.
-    pub(crate) outage_delay: Option<u64>,
+    /// How the gate has changed the user's file to get `scenario`.
+    pub(crate) variation: Variation,
     /// What `judged` was made from. `None`: no further search can add to that.
     pub(crate) facts: Option<CampaignFacts<'a>>,
     /// Keeps the result of [`GateCheck::account`].
@@ -70,13 +73,31 @@ impl<'a> GateCheck<'a> {
             answer: None,
             retested: None,
             warnings: Vec::new(),
+            accepted_hard_cases: 0,
             searched_on: None,
             mutant: None,
             invocation: Invocation::default(),
-            outage_delay: None,
+            variation: Variation::None,
             facts,
             account: OnceLock::new(),
         }
+    }
+
+    /// Judges one seed that a search has chosen for its failure, so that it is no sample.
+    pub(super) fn of_failing_seed(
+        subject: Subject<'a>,
+        seed: u64,
+        property: Option<Property>,
+        gate: GateOptions,
+        supervisor: &dyn Supervisor,
+    ) -> GateCheck<'a> {
+        let options = CampaignOptions { property, ..gate.campaign(Seeds::Range(seed..seed + 1), subject.profile) };
+        let mut judged = campaigns::run(&[subject], &options, supervisor).remove(0);
+        if let Some(facts) = &mut judged.facts {
+            facts.campaign.extent = Extent::OneSeed;
+            judged.result = facts.judge();
+        }
+        GateCheck::of_campaign(subject, judged)
     }
 
     /// Wraps the result of a search, and keeps its path to a violation.
@@ -104,7 +125,7 @@ impl<'a> GateCheck<'a> {
             }
         }
         let matters = self.answer.is_none()
-            && (self.is_wrong() || self.scenario.profile.is_some())
+            && (self.is_wrong() || subject.acceptance().is_strict)
             && !lacks_expected_violation(&self.judged);
         // A guided search for it would take seconds for each of the verdicts that one bug makes wrong.
         if matters
@@ -145,6 +166,13 @@ impl<'a> GateCheck<'a> {
         matches!(self.judged.advice, Some(WitnessAdvice::Stale(_)))
             && self.judged.standing != Expectation::Unexpected
             && self.invocation.changes().is_empty()
+    }
+
+    /// Returns the invariants of the stale witnesses that no other seed has replaced.
+    pub(crate) fn lost_violations(&self) -> Vec<&'static str> {
+        let Some(WitnessAdvice::Stale(stale)) = &self.judged.advice else { return Vec::new() };
+        let is_lost = |id: &&str| self.judged.violations.iter().all(|found| found.property != *id);
+        stale.iter().map(|witness| witness.property.id()).filter(is_lost).collect()
     }
 
     /// Whether `--fail-fast` stops here. A bug that makes a witness or a count of states stale may break a rule later.

@@ -4,13 +4,16 @@
 
 use super::checked::GateCheck;
 use super::minimum::GateOptions;
+use super::new_causes;
 use super::plan::{Generated, Selection, is_general};
+use super::variation::Variation;
 use crate::harness::budget::Budget;
 use crate::harness::campaigns::{self, CampaignOptions, Judged, Seeds, Subject};
 use crate::harness::supervisor::Supervisor;
 use model::excuse::Excused;
 use reports::results::CampaignVerdict;
 use scenarios::ProfileName;
+use scenarios::acceptance::Acceptance;
 use std::time::Duration;
 
 /// The expeditions of a budget begin here, after those of the fixed minimum.
@@ -58,13 +61,20 @@ impl<'a> Searched<'a> {
     }
 }
 
-/// Returns the scenarios that a guided search looks at: those that must hold, and of the catalogue only the general
-/// ones.
+/// Returns what a guided search looks at: a user's files, and the built-in scenarios that must hold. Of the whole
+/// catalogue, those are only the general ones.
 fn subjects(selection: &Selection) -> Vec<Subject<'_>> {
     let simulated = selection.scenarios.iter().filter(|scenario| scenario.check.is_none());
     let chosen = simulated.filter(|scenario| !selection.is_catalogue || is_general(scenario));
-    let subjects = chosen.map(|scenario| Subject { scenario, profile: scenario.usual_profile() });
-    subjects.filter(|subject| !subject.expects_violation()).collect()
+    chosen.flat_map(|scenario| selection.subjects_of(scenario)).filter(|it| is_searched(*it, selection)).collect()
+}
+
+pub(crate) fn is_searched(subject: Subject<'_>, selection: &Selection) -> bool {
+    let is_usual = subject.profile == selection.profile.unwrap_or(subject.scenario.usual_profile());
+    match subject.goes_past_expected() {
+        true => subject.acceptance().is_strict || selection.profile.is_some(),
+        false => is_usual && !subject.expects_violation(),
+    }
 }
 
 fn guided(gate: GateOptions, expeditions: Seeds) -> CampaignOptions {
@@ -90,23 +100,37 @@ pub(crate) fn fixed<'a>(selection: &'a Selection, gate: GateOptions, supervisor:
 }
 
 /// Spends a budget. With the catalogue, half of it goes to generated scenarios, and of that one half to their plain
-/// runs, which try more of them. Those for sanlock 5 get as much as the others.
+/// runs, which try more of them. Those for sanlock 5 get as much as the others. A file that accepts known bugs is also
+/// searched with their fixes. Each `first_seed` gives other runs.
 pub(crate) fn spend<'a>(
     selection: &'a Selection,
     gate: GateOptions,
-    budget: Duration,
+    (budget, first_seed): (Duration, u64),
     supervisor: &dyn Supervisor,
 ) -> Searched<'a> {
     let mut searched = Searched::default();
     let whole = Budget::start(Some(budget));
     let options = |part: u32| CampaignOptions {
         budget: whole.left().min(Some(budget / part)),
-        ..guided(gate, Seeds::timed_from(MORE_EXPEDITIONS))
+        ..guided(gate, Seeds::timed_from(MORE_EXPEDITIONS.wrapping_add(first_seed)))
     };
-    searched.search(&subjects(selection), options(if selection.generated.is_some() { 2 } else { 1 }), supervisor);
+    let mut subjects = subjects(selection);
+    let fixed =
+        subjects.iter().filter_map(|subject| new_causes::fixed(*subject, &selection.varied)).collect::<Vec<_>>();
+    let guided_past = Some(Acceptance::of_all_but_split_brains());
+    searched.search(&fixed, CampaignOptions { guided_past, ..options(2) }, supervisor);
+    for checked in &mut searched.wrong {
+        checked.variation = Variation::Fixes(Acceptance::of(checked.scenario, checked.profile).bugs());
+        subjects.retain(|subject| subject.scenario.file != checked.scenario.file);
+    }
+    searched.search(&subjects, options(if selection.generated.is_some() { 2 } else { 1 }), supervisor);
     for generated in selection.generated.iter().chain(&selection.generated_5) {
         searched.search_generated(generated, options(8), supervisor);
-        let plain = CampaignOptions { guided: false, seeds: Seeds::timed_from(MORE_GENERATED), ..options(8) };
+        let plain = CampaignOptions {
+            guided: false,
+            seeds: Seeds::timed_from(MORE_GENERATED.wrapping_add(first_seed)),
+            ..options(8)
+        };
         searched.search_generated(generated, plain, supervisor);
     }
     for checked in &mut searched.wrong {

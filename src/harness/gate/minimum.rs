@@ -4,15 +4,14 @@
 //! A subject that expects violations runs its witnesses, and if it is a user's file, that campaign as well.
 
 use super::checked::{GateCheck, own_tested};
-use super::moments::{self, MovedScenarios};
 use super::plan::DEEP_WORLDS;
 use super::plan::{Depth, Generated, SEARCH, Selection, Step, Steps, USUAL_ACTIONS, is_of_user};
 use super::regressions::Regression;
-use super::{guided, variants};
+use super::variation::VariedScenarios;
+use super::{guided, hard_cases, moments, new_causes, variants};
 use crate::harness::campaigns::{self, CampaignOptions, GrowingCampaign, Judged, Seeds, Subject};
 use crate::harness::canary;
 use crate::harness::check::{self, Answer, CheckerChoice, is_for_stateright};
-use crate::harness::origin::is_own;
 use crate::harness::supervisor::{Supervisor, Update};
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;
@@ -27,6 +26,7 @@ use reports::{faults, verdict};
 use scenarios::conversations::{
     Conversation, Different, broken_timelines_in, conversations, conversations_of_sanlock_5,
 };
+use scenarios::origin::is_own;
 use scenarios::sequences::{self, Search};
 use scenarios::{Case, Policy, ProfileName, Scenario, map_in_parallel};
 use std::collections::BTreeMap;
@@ -42,8 +42,10 @@ pub(crate) const WORLDS_MEMORY: u64 = 2 << 30;
 #[derive(Clone, Copy)]
 pub(crate) struct GateOptions {
     pub(crate) depth: Depth,
-    /// The start and the end of [`GateOptions::seeds`]. A range is not `Copy`.
-    pub(crate) seeds: Option<(u64, u64)>,
+    /// Where the seeds of each scenario begin.
+    pub(crate) first_seed: u64,
+    /// How many seeds each scenario gets. `None`: that depends on its cost.
+    pub(crate) seed_count: Option<u64>,
     /// The number of threads.
     pub(crate) jobs: usize,
     /// Whether all checks are skipped, to see that the canary notices that.
@@ -56,16 +58,16 @@ pub(crate) struct GateOptions {
 
 impl GateOptions {
     pub(crate) fn new(depth: Depth, jobs: usize) -> GateOptions {
-        GateOptions { depth, seeds: None, jobs, blind: false, fail_fast: false, mutant: None }
+        GateOptions { depth, first_seed: 0, seed_count: None, jobs, blind: false, fail_fast: false, mutant: None }
     }
 
     pub(crate) fn with_seeds(self, seeds: Option<Range<u64>>) -> GateOptions {
-        GateOptions { seeds: seeds.map(|seeds| (seeds.start, seeds.end)), ..self }
+        seeds.map_or(self, |it| GateOptions { first_seed: it.start, seed_count: Some(it.end - it.start), ..self })
     }
 
-    /// Returns the seeds that the user has chosen, or else the first `usual` ones.
+    /// Returns the seeds that the user has chosen, or else the `usual` number of them.
     pub(crate) fn seeds(self, usual: u64) -> Range<u64> {
-        self.seeds.map_or(0..usual, |(start, end)| start..end)
+        self.first_seed..self.first_seed.saturating_add(self.seed_count.unwrap_or(usual))
     }
 
     /// Returns the options for a campaign over these seeds under a profile, with the gate's threads, deliberate bug and
@@ -88,7 +90,9 @@ pub(crate) struct Findings<'a> {
     pub(crate) different: Vec<Different>,
     /// How many runs the guided searches and the variants have made.
     pub(crate) further_runs: u64,
-    /// What the checks have not judged in those runs.
+    /// How many of them a budget has paid for. `None`: there was none.
+    pub(crate) runs_of_budget: Option<u64>,
+    /// What the checks have not judged in the further runs.
     pub(crate) further_excused: Excused,
     /// How many sequences have run, by their number of steps.
     pub(crate) sequences: Vec<u64>,
@@ -126,6 +130,12 @@ impl<'a> Findings<'a> {
             for warning in check.answer.iter().flat_map(|answer| answer.warnings(check.scenario)) {
                 lines.push(format!("{}: {warning}\n", shown(&check.scenario.name)));
             }
+            if let lost @ [_, ..] = &check.lost_violations()[..]
+                && !check.is_wrong()
+            {
+                let (name, profile, lost) = (shown(&check.scenario.name), check.profile, lost.join(" and "));
+                lines.push(format!("{name}: [expect] accepts {lost}, which no run under {profile} has shown.\n"));
+            }
             if let Some(derived) = check.answer.as_ref().and_then(|answer| answer.proof.derived.as_ref()) {
                 lines.extend(
                     derived.warnings().lines().map(|line| format!("{}: {line}\n", shown(&check.scenario.name))),
@@ -142,6 +152,25 @@ impl<'a> Findings<'a> {
                 .extend(check.warnings.iter().map(|warning| format!("{}: {warning}\n", shown(&check.judged.scenario))));
         }
         reports::tested::lines(&own_tested(&self.checked)) + &lines.concat()
+    }
+
+    /// Returns a line for each campaign of a user's file that has passed with accepted failures.
+    pub(crate) fn accepted(&self) -> String {
+        let mut text = String::new();
+        for check in self.checked.iter().filter(|check| !check.is_wrong() && check.tested.has_runs()) {
+            let subject = Subject { scenario: check.scenario, profile: check.profile };
+            // The search of a budget adds a verdict of its own.
+            let is_overruled = |it: &GateCheck<'_>| {
+                it.is_wrong() && (&it.scenario.file, it.profile) == (&check.scenario.file, check.profile)
+            };
+            if subject.goes_past_expected() && !self.checked.iter().any(is_overruled) {
+                let has_fixes = !subject.acceptance().bugs().is_empty() && check.scenario.external.is_none();
+                let fixed = if has_fixes { " With the accepted bugs fixed, no run had a split brain." } else { "" };
+                let count = reports::accepted::count(&check.tested, check.accepted_hard_cases);
+                text += &format!("{}: {count}{fixed}\n", shown(&subject.to_string()));
+            }
+        }
+        text
     }
 
     /// Returns the line about the faults in the runs of the user's scenarios. Empty: they had none.
@@ -207,7 +236,7 @@ pub(crate) fn run<'a>(
     invocation: &Invocation,
     supervisor: &dyn Supervisor,
 ) -> Result<Findings<'a>, Misuse> {
-    let mut gate = Gate::new(&selection.moved, options, invocation, supervisor);
+    let mut gate = Gate::new(&selection.varied, options, invocation, supervisor);
     let self_tests = canary::run(&ProfileName::ENGINES, options.jobs, options.blind, supervisor);
     for (profile, judged) in ProfileName::ENGINES.into_iter().zip(self_tests) {
         gate.store_verdict(GateCheck::of_campaign(Subject { scenario: canary, profile }, Judged::of(judged)));
@@ -251,12 +280,12 @@ pub(crate) fn run<'a>(
 /// Judges the user's files as their author wrote them, with the real sanlock that they carry.
 pub(crate) fn run_own_files<'a>(
     scenarios: impl Iterator<Item = &'a Scenario>,
-    moved: &'a MovedScenarios,
+    varied: &'a VariedScenarios,
     options: GateOptions,
     invocation: &Invocation,
     supervisor: &dyn Supervisor,
 ) -> Vec<GateCheck<'a>> {
-    let mut gate = Gate::new(moved, options, invocation, supervisor);
+    let mut gate = Gate::new(varied, options, invocation, supervisor);
     for scenario in scenarios {
         if !supervisor.may_begin() || options.fail_fast && gate.findings.has_failed_fast() {
             break;
@@ -269,7 +298,7 @@ pub(crate) fn run_own_files<'a>(
 }
 
 struct Gate<'a, 'b> {
-    moved: &'a MovedScenarios,
+    varied: &'a VariedScenarios,
     options: GateOptions,
     invocation: Invocation,
     supervisor: &'b dyn Supervisor,
@@ -291,7 +320,7 @@ fn key(subject: Subject<'_>) -> SubjectKey {
 
 impl<'a, 'b> Gate<'a, 'b> {
     fn new(
-        moved: &'a MovedScenarios,
+        varied: &'a VariedScenarios,
         options: GateOptions,
         invocation: &Invocation,
         supervisor: &'b dyn Supervisor,
@@ -299,7 +328,7 @@ impl<'a, 'b> Gate<'a, 'b> {
         Gate {
             options,
             invocation: invocation.clone(),
-            moved,
+            varied,
             supervisor,
             findings: Findings::default(),
             broken_timelines: Vec::new(),
@@ -356,7 +385,7 @@ impl<'a, 'b> Gate<'a, 'b> {
             return;
         }
         let (mutant, invocation) =
-            (self.options.mutant_of(checked.profile), self.invocation.with_outage_delay(checked.outage_delay));
+            (self.options.mutant_of(checked.profile), checked.variation.added_to(&self.invocation));
         let mut checked = GateCheck { mutant, invocation, ..checked };
         checked.search_on(self.options, self.supervisor);
         if checked.is_wrong() {
@@ -403,21 +432,34 @@ impl<'a, 'b> Gate<'a, 'b> {
     /// have already shown a violation.
     fn run_more_seeds(&mut self, subject: Subject<'a>) {
         let Some(mut campaign) = self.begun.remove(&key(subject)) else { return };
-        let mut seeds = self.options.seeds(self.options.depth.seeds(subject, self.actions[&key(subject)])).end;
-        campaign.grow_to(seeds, self.supervisor);
+        let mut seeds = self.options.seeds(self.options.depth.seeds(subject, self.actions[&key(subject)]));
+        campaign.grow_to(seeds.end, self.supervisor);
         // If a fault or an event has not happened yet, more seeds may show it.
-        let most = if subject.scenario.external.is_some() { 2 * seeds } else { self.options.seeds(SEARCH).end };
-        while seeds < most && !campaign.result(self.supervisor).result.not_exercised.is_empty() {
-            seeds = (seeds + seeds.div_ceil(4)).min(most);
-            campaign.grow_to(seeds, self.supervisor);
+        let most = if subject.scenario.external.is_some() { 2 * seeds.end } else { self.options.seeds(SEARCH).end };
+        while seeds.end < most && !campaign.result(self.supervisor).result.not_exercised.is_empty() {
+            seeds.end = seeds.end.saturating_add((seeds.end - seeds.start).div_ceil(4)).min(most);
+            campaign.grow_to(seeds.end, self.supervisor);
         }
-        let mut checked = GateCheck::of_campaign(subject, campaign.result(self.supervisor));
-        if !checked.is_wrong() {
-            let moved = moments::try_all(subject, self.options.seeds(seeds), self.moved, self.options, self.supervisor);
-            self.findings.further_runs += moved.runs;
-            checked = moved.wrong.into_iter().next().unwrap_or(checked);
-        }
+        let checked = GateCheck::of_campaign(subject, campaign.result(self.supervisor));
+        let checked = self.try_further_runs(checked, &seeds);
         self.store_verdict(checked);
+    }
+
+    /// Returns a wrong verdict from the runs that a user's file gets beside its `seeds`, or else the verdict of those.
+    fn try_further_runs(&mut self, mut checked: GateCheck<'a>, seeds: &Range<u64>) -> GateCheck<'a> {
+        if checked.is_wrong() {
+            return checked;
+        }
+        let subject = Subject { scenario: checked.scenario, profile: checked.profile };
+        let Gate { varied, options, supervisor, .. } = *self;
+        let mut first_wrong = |searched: guided::Searched<'a>| {
+            self.findings.further_runs += searched.runs;
+            searched.wrong.into_iter().next()
+        };
+        first_wrong(new_causes::search(subject, seeds, varied, options, supervisor))
+            .or_else(|| first_wrong(moments::try_all(subject, seeds.clone(), varied, options, supervisor)))
+            .or_else(|| first_wrong(hard_cases::try_all(&mut checked, seeds, options, supervisor)))
+            .unwrap_or(checked)
     }
 
     /// Runs the generated scenarios that a gate of this depth has, and that have not run yet. Stores their verdict if
@@ -560,7 +602,11 @@ impl<'a, 'b> Gate<'a, 'b> {
         plan.states = states;
         let mutant = self.options.mutant_of(profile).filter(|mutant| mutant.is_in_small_worlds());
         let search = |only| {
-            check::search(&check::Subject { scenario, plan: &plan, profile, mutant, only }, options, self.supervisor)
+            check::search_past_expected(
+                &check::Subject { scenario, plan: &plan, profile, mutant, only },
+                options,
+                self.supervisor,
+            )
         };
         let answer = search(None)?;
         // These worlds are large enough for two owners, which a lesser violation must not hide.
@@ -603,8 +649,8 @@ mod tests {
     #[test]
     fn the_first_states_of_a_world_give_a_verdict_only_with_a_violation() {
         let large = ["check-ballots-3", "check-broken-early-takeover"].map(world);
-        let moved = MovedScenarios::default();
-        let mut gate = Gate::new(&moved, GateOptions::new(Depth::Deep, 1), &Invocation::default(), &Unattended);
+        let varied = VariedScenarios::default();
+        let mut gate = Gate::new(&varied, GateOptions::new(Depth::Deep, 1), &Invocation::default(), &Unattended);
         large.iter().for_each(|scenario| gate.probe(Subject { scenario, profile: ProfileName::Hardened }).unwrap());
         let is_judged =
             large.each_ref().map(|world| gate.findings.checked.iter().any(|it| it.scenario.name == world.name));

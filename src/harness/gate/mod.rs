@@ -3,8 +3,11 @@
 
 pub(crate) mod checked;
 pub(crate) mod guided;
+mod hard_cases;
 pub(crate) mod minimum;
 pub(crate) mod moments;
+mod new_causes;
 pub(crate) mod plan;
 pub(crate) mod regressions;
 pub(crate) mod variants;
+pub(crate) mod variation;

@@ -5,30 +5,15 @@ use super::checked::GateCheck;
 use super::guided::Searched;
 use super::minimum::GateOptions;
 use super::plan::is_of_user;
-use crate::harness::campaigns::{self, Seeds, Subject};
+use super::variation::{Variation, VariedScenarios};
+use crate::harness::campaigns::{Seeds, Subject};
 use crate::harness::supervisor::{Supervisor, Update};
-use reports::results::Extent;
-use scenarios::{Case, Scenario, Settings, Study, Tested, map_in_parallel, moments, with_outage_delay};
+use scenarios::{Case, Settings, Study, Tested, map_in_parallel, moments, with_outage_delay};
 use std::ops::Range;
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The engine tries at least so many moments, even if its runs are long.
 const MOMENTS_MIN: u64 = 20;
-
-/// Owns the moved scenarios that verdicts are about. It is a linked list, so that it can grow while they borrow it.
-#[derive(Default)]
-pub(crate) struct MovedScenarios(OnceLock<Box<(Scenario, MovedScenarios)>>);
-
-impl MovedScenarios {
-    fn keep(&self, scenario: Scenario) -> &Scenario {
-        let mut last = self;
-        while let Some(entry) = last.0.get() {
-            last = &entry.1;
-        }
-        &last.0.get_or_init(|| Box::new((scenario, MovedScenarios::default()))).0
-    }
-}
 
 /// Runs the `seeds` again, each with its faults at another moment, up to the first unexpected
 /// violation. Returns a verdict about one run if they do not pass. Does nothing unless the file is a user's, has limits,
@@ -36,7 +21,7 @@ impl MovedScenarios {
 pub(crate) fn try_all<'a>(
     subject: Subject<'a>,
     seeds: Range<u64>,
-    kept: &'a MovedScenarios,
+    kept: &'a VariedScenarios,
     gate: GateOptions,
     supervisor: &dyn Supervisor,
 ) -> Searched<'a> {
@@ -73,13 +58,7 @@ pub(crate) fn try_all<'a>(
     let settings = with_outage_delay(&Settings::default(), delay_of(seed));
     let subject =
         Subject { scenario: kept.keep(scenario.to_judge_with(&settings).expect("later times are valid")), profile };
-    let mut judged =
-        campaigns::run(&[subject], &gate.campaign(Seeds::Range(seed..seed + 1), profile), supervisor).remove(0);
-    // The seed was chosen for its failure, so it is no sample.
-    if let Some(facts) = &mut judged.facts {
-        facts.campaign.extent = Extent::OneSeed;
-        judged.result = facts.judge();
-    }
-    let checked = GateCheck { outage_delay: Some(delay_of(seed)), ..GateCheck::of_campaign(subject, judged) };
+    let checked = GateCheck::of_failing_seed(subject, seed, None, gate, supervisor);
+    let checked = GateCheck { variation: Variation::OutageDelay(delay_of(seed)), ..checked };
     Searched { runs: seed - first, wrong: vec![checked], ..Searched::default() }
 }

@@ -3,10 +3,12 @@
 //!
 //! The steps that find most bugs for their time come first. A subject that *must hold* expects no violation.
 
-use super::moments::MovedScenarios;
+use super::variation::VariedScenarios;
 use crate::harness::campaigns::{Judged, Subject};
-use crate::harness::origin::{is_changed, is_generated_world, is_own};
+use crate::misuse::Misuse;
 use model::checker::plan::Plan;
+use scenarios::acceptance::Acceptance;
+use scenarios::origin::{Provenance, is_changed, is_own, provenance};
 use scenarios::{
     CheckPlan, Expected, Mix, ProfileName, Scenario, catalogue, generated_template, generated_template_5, variants,
     worlds,
@@ -70,7 +72,7 @@ impl Depth {
     /// Returns how many states a probe searches under one profile. It goes further where it is likely to come to a
     /// verdict: in a small world, in a user's, and towards an expected violation.
     pub(crate) fn states_of_probe(self, subject: Subject<'_>) -> u64 {
-        if is_generated_world(subject.scenario)
+        if provenance(subject.scenario) == Provenance::Generated
             && let Some(CheckPlan { states: Some(own), .. }) = subject.scenario.check
         {
             return own;
@@ -124,6 +126,9 @@ impl Depth {
                 return if self == Depth::Deep { seeds } else { FIRST_SEEDS };
             }
             let own_seeds = (OWN_ACTIONS / actions.max(1)).clamp(SEEDS_MIN, SEEDS_MAX).max(deep_seeds);
+            // `expect` has searched only so many, and the gate must pass after it.
+            let has_record = Acceptance::of(scenario, subject.profile).record.causes.is_some();
+            let own_seeds = if has_record { own_seeds.min(SEARCH) } else { own_seeds };
             return if self == Depth::Deep { own_seeds } else { (own_seeds / PART_OF_QUICK).max(FIRST_SEEDS) };
         }
         match self {
@@ -174,6 +179,8 @@ pub(crate) struct Selection {
     pub(crate) has_settings: bool,
     /// Whether the scenarios without `[check]` are model-checked, too.
     pub(crate) derives_worlds: bool,
+    /// The profile that replaces those of the files.
+    pub(crate) profile: Option<ProfileName>,
     /// The scenarios of the catalogue with the other kinds of lease. They go with the catalogue.
     pub(crate) variants: Vec<Scenario>,
     /// The generated scenarios, which go with the catalogue.
@@ -182,7 +189,7 @@ pub(crate) struct Selection {
     pub(crate) generated_5: Option<Generated>,
     /// The sequence in which the gate has found a violation. The sequences go with the catalogue, too.
     pub(crate) violated_sequence: OnceLock<Scenario>,
-    pub(crate) moved: MovedScenarios,
+    pub(crate) varied: VariedScenarios,
 }
 
 pub(crate) struct Generated {
@@ -239,12 +246,30 @@ impl Selection {
             is_catalogue: true,
             has_settings: false,
             derives_worlds: false,
+            profile: None,
             variants: variants(),
             generated,
             generated_5,
             violated_sequence: OnceLock::new(),
-            moved: MovedScenarios::default(),
+            varied: VariedScenarios::default(),
         }
+    }
+
+    /// Judges each scenario under this profile alone. `None`: under those that its file is about.
+    pub(crate) fn under(self, profile: Option<ProfileName>) -> Result<Selection, Misuse> {
+        for scenario in self.scenarios.iter().chain(&self.large) {
+            if let Some(profile) = profile.filter(|profile| !scenario.can_run_under(*profile)) {
+                let possible = scenario.profiles().map(ProfileName::id);
+                let (possible, file) = (possible.collect::<Vec<_>>().join(" or "), &scenario.file);
+                return Err(Misuse::new(format_args!("--profile: expected {possible} for {file}, found {profile}")));
+            }
+        }
+        Ok(Selection { profile, ..self })
+    }
+
+    pub(super) fn subjects_of<'a>(&self, scenario: &'a Scenario) -> Vec<Subject<'a>> {
+        let profiles = scenario.judged_profiles().filter(|_| self.profile.is_none()).chain(self.profile);
+        profiles.map(|profile| Subject { scenario, profile }).collect()
     }
 
     /// Whether the gate also tests leaselab itself, against recorded answers. Their result does not depend on a user's
@@ -264,11 +289,12 @@ impl Selection {
             is_catalogue: false,
             has_settings: false,
             derives_worlds: false,
+            profile: None,
             variants: Vec::new(),
             generated: None,
             generated_5: None,
             violated_sequence: OnceLock::new(),
-            moved: MovedScenarios::default(),
+            varied: VariedScenarios::default(),
         }
     }
 }
@@ -327,9 +353,8 @@ impl<'a> Steps<'a> {
     pub(crate) fn new(selection: &'a Selection, depth: Depth) -> Steps<'a> {
         // Pair each scenario to simulate with each of its profiles.
         let subjects_under = |profile| {
-            let has_profile = move |scenario: &&Scenario| scenario.judged_profiles().any(|judged| judged == profile);
-            let simulated = selection.scenarios.iter().filter(|scenario| scenario.check.is_none()).filter(has_profile);
-            simulated.map(move |scenario| Subject { scenario, profile })
+            let simulated = selection.scenarios.iter().filter(|scenario| scenario.check.is_none());
+            simulated.flat_map(|scenario| selection.subjects_of(scenario)).filter(move |it| it.profile == profile)
         };
         let simulated =
             [ProfileName::Hardened, ProfileName::Sanlock385, ProfileName::Sanlock51, ProfileName::WithoutLeases]
@@ -343,13 +368,20 @@ impl<'a> Steps<'a> {
         let (main, other_profiles) = holding.into_iter().partition::<Vec<_>, _>(|subject| is_main(*subject));
         let (with_drawn_faults, scripted) =
             main.iter().partition::<Vec<Subject<'a>>, _>(|subject| draws_faults(subject.scenario));
+        let searches = |scenarios: &'a [Scenario]| {
+            scenarios.iter().filter(|it| it.check.is_some()).flat_map(|world| selection.subjects_of(world))
+        };
+        let is_asked_for = |subject: &Subject<'_>| is_own(subject.scenario) || selection.profile.is_some();
         let (first_searches, other_searches) = searches(&selection.scenarios).partition::<Vec<_>, _>(is_early_search);
         let is_probed = |subject: &Subject<'_>| match depth {
             // The first states of a large world of ballots are those of a small one. Generated worlds reach further.
-            _ if selection.is_catalogue && is_holding_ballots(subject) && !is_generated_world(subject.scenario) => {
+            _ if selection.is_catalogue
+                && is_holding_ballots(subject)
+                && provenance(subject.scenario) != Provenance::Generated =>
+            {
                 false
             }
-            Depth::Quick => subject.profile == subject.scenario.usual_profile() || is_own(subject.scenario),
+            Depth::Quick => subject.profile == subject.scenario.usual_profile() || is_asked_for(subject),
             Depth::Deep => true,
         };
 
@@ -384,7 +416,7 @@ impl<'a> Steps<'a> {
         if depth == Depth::Deep {
             late.push(Step::Variants(&selection.variants, depth));
         }
-        for subject in other_searches.into_iter().filter(|it| depth == Depth::Deep || is_own(it.scenario)) {
+        for subject in other_searches.into_iter().filter(|it| depth == Depth::Deep || is_asked_for(it)) {
             // The catalogue does not state how large a world is under a sanlock that holds in it.
             let may_be_large = depth == Depth::Quick || selection.is_catalogue && is_holding_sanlock(&subject);
             late.push(if may_be_large { Step::Probe(subject) } else { Step::World(subject) });
@@ -392,16 +424,10 @@ impl<'a> Steps<'a> {
         late.extend(scripted.into_iter().chain(other_profiles).map(Step::MoreSeeds));
         late.extend(searches(&selection.large).filter(is_probed).map(Step::Probe));
         for scenario in selection.scenarios.iter().filter(|it| selection.derives_worlds && it.check.is_none()) {
-            late.extend(scenario.judged_profiles().map(|profile| Step::Derived(Subject { scenario, profile })));
+            late.extend(selection.subjects_of(scenario).into_iter().map(Step::Derived));
         }
         Steps { early, late }
     }
-}
-
-/// Returns each world with each profile for which it expects a result.
-fn searches(scenarios: &[Scenario]) -> impl Iterator<Item = Subject<'_>> {
-    let worlds = scenarios.iter().filter(|scenario| scenario.check.is_some());
-    worlds.flat_map(|scenario| scenario.judged_profiles().map(move |profile| Subject { scenario, profile }))
 }
 
 fn is_holding_ballots(subject: &Subject<'_>) -> bool {
@@ -476,5 +502,21 @@ impl<'a> Step<'a> {
             }
             Step::Probe(subject) => depth.states_of_probe(subject) * state_cost(subject.scenario),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn after_expect_the_gate_keeps_to_the_seeds_that_it_has_searched() {
+        let seeds = |record: &str| {
+            let text = format!("faults.cut = {{}}\nexpect.sanlock_3_8_5 = {{ I-ANS = 1{record} }}");
+            let scenario = &Scenario::parse("my", "my.toml", &text).unwrap();
+            Depth::Deep.seeds(Subject { scenario, profile: ProfileName::Sanlock385 }, 1)
+        };
+        assert!(seeds("") > scenarios::SEARCHED.end);
+        assert_eq!(seeds(", split_brain_causes = []"), scenarios::SEARCHED.end);
     }
 }

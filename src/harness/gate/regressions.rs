@@ -12,7 +12,7 @@ use lease_core::printable::{quoted, shown};
 use real::Sanlock;
 use reports::results::{CampaignEvidence, CheckResult, Counts, Extent, ViolatedProperty};
 use reports::verdict::{self, CampaignFacts};
-use scenarios::{Claim, EngineUnderTest, Expected, Replay, Scenario, Trace, Verdict, replay};
+use scenarios::{Claim, EngineUnderTest, Expected, ProfileName, Replay, Scenario, Trace, Verdict, replay};
 use std::path::{Path, PathBuf};
 
 /// The arguments of a gate, sorted by what they name.
@@ -102,9 +102,13 @@ pub(crate) struct Regression {
 }
 
 impl Regression {
-    pub(crate) fn read(path: &Path, real: Option<&Sanlock>) -> Result<Regression, Misuse> {
+    pub(crate) fn read(
+        path: &Path,
+        real: Option<&Sanlock>,
+        profile: Option<ProfileName>,
+    ) -> Result<Regression, Misuse> {
         let trace = traces::read_as_recorded(path, real)?;
-        let engine = traces::engine_under_test(path, &trace, real, None)?;
+        let engine = traces::engine_under_test(path, &trace, real, profile)?;
         Ok(Regression { file: path.to_string_lossy().into_owned(), trace, engine })
     }
 

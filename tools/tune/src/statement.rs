@@ -56,8 +56,14 @@ impl Statement {
 
     /// Returns the tables that carry the statement in a scenario. `wait` has the other lines of its `[[storage]]`.
     pub fn tables(&self, wait: &str) -> String {
+        let is_ovirt = matches!(self.site.product, Product::Ovirt | Product::OvirtHosted);
+        let io = if is_ovirt && self.site.storage == Transport::Nfs {
+            "# As oVirt starts a VM on NFS.\nio = \"threads\"\n"
+        } else {
+            ""
+        };
         format!(
-            "[[storage]]\n{wait}# How long a host needs to use the storage again when it is back.\n\
+            "[[storage]]\n{wait}{io}# How long a host needs to use the storage again when it is back.\n\
              reconnect = \"0s..{}s\"\n\n\
              # Advice about this file fits this cluster.\n[site]\nproduct = \"{}\"\nstorage = \"{}\"\n\n",
             self.reconnect_seconds(),

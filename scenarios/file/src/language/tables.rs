@@ -453,7 +453,8 @@ pub static SECTIONS: &[Section] = sections! {
         /// Which of these moments is meant, counted from 1. Needs `after`.
         "nth": Number(1, 1_000_000), Is("1"), setting(RUNS);
         /// How long the effect lasts, if the verb has an effect that can end.
-        "lasts": Duration, Means("until another event ends it, unless the verb says otherwise"), setting(RUNS);
+        "lasts": Duration, Means("until another event ends it, unless the verb says otherwise"),
+            setting(RUNS).needs(Need::LastingEvent);
         /// The procedure that this event is a part of, in a file with a `[[volume_group]]`. The simulator ignores the
         /// key. Emulated hosts run the procedure's commands once, at a host's first such event, in place of all its
         /// events that name the procedure.

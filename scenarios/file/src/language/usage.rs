@@ -37,6 +37,8 @@ pub enum Role {
 /// What a key needs in order to have an effect, apart from its place.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Need {
+    /// An event whose effect can end.
+    LastingEvent,
     Vms,
     /// VMs or volumes, whose I/O waits for a lost path.
     QueuedIo,

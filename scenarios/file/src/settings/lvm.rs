@@ -1,6 +1,7 @@
 //! The settings of a scenario with volume groups. Each applies to all groups.
 
 use super::{OF_HOSTS, OF_LOCKSPACES, Settings, as_comment, forget_sanlock_3, set_retries, table_mut, tables_mut};
+use crate::origin::with_text;
 use crate::scenario::Scenario;
 use model::lvm::LvmRelease;
 use toml::{Table, Value};
@@ -25,7 +26,7 @@ impl Scenario {
         let mut file = self.table()?;
         change(&mut file);
         let text = format!("{}\n{file}", as_comment(&self.story));
-        let changed = Scenario::parse(&self.name, &self.file, &text).map_err(|bad| bad.what)?;
+        let changed = with_text(self, &text).map_err(|bad| bad.what)?;
         Ok(Scenario { external: self.external.clone(), ..changed })
     }
 }

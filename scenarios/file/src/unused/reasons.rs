@@ -1,7 +1,7 @@
 //! Decides whether a file meets what the row of a key asks for.
 
 use super::entries::Entry;
-use super::worlds;
+use super::{lasting, worlds};
 use crate::faults::Fault;
 use crate::language::usage::{BALLOTS, Need, POOL, RUNS, WITH_RESOURCE, WITH_TIME};
 use crate::mount::Mount;
@@ -25,6 +25,7 @@ pub(super) enum Reason {
     OwnOfLockspaces,
     OnlyOfHost,
     NotOfVerb,
+    NoEnd,
     AnyHost,
     NoVms,
     NoQueuedIo,
@@ -95,6 +96,7 @@ fn unmet(need: Need, scenario: &Scenario, entry: &Entry<'_>) -> Option<Reason> {
     let (has_vms, has_volumes) = (!scenario.vms.is_empty(), !scenario.lvm.is_empty());
     let is_judged = |profile| scenario.judged_profiles().any(|judged| judged == profile);
     let (is_met, reason) = match need {
+        Need::LastingEvent => (lasting::has_length(&scenario.script.get(entry.index)?.command), Reason::NoEnd),
         Need::Vms => (has_vms, Reason::NoVms),
         Need::FailingIo if has_vms || has_volumes => {
             (scenario.storages.get(entry.index)?.kind != StorageKind::Hard, Reason::HardStorage)

@@ -38,6 +38,7 @@ fn because(reason: Reason) -> String {
         Reason::OwnOfLockspaces => "the hosts join each [[lockspace]] with the io_timeout of that table",
         Reason::OnlyOfHost => "only a [[host]] can set it",
         Reason::NotOfVerb => "such an event does not use it",
+        Reason::NoEnd => "such an event is not undone after a time",
         Reason::AnyHost => "this fault happens to all hosts",
         Reason::NoVms => "the file has no [[vm]]",
         Reason::NoQueuedIo => "only the I/O of VMs and volumes is queued, and the file has neither",

@@ -74,7 +74,7 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasClients>, entry: Entry, host: Ho
             if draw_client_fault(cx, Fault::ExitHolding, host).is_some() {
                 exit(cx, entry, host, process);
             } else if let Some(planned) = draw_client_fault(cx, Fault::HangUp, host) {
-                let lasts = cx.dice.clients.within(planned.lasts);
+                let lasts = cx.dice.clients.length(planned.lasts);
                 let result = hang_up(cx, host, process);
                 if result.is_ok() {
                     // The client goes on using its resource, and exits at its next action.
@@ -489,7 +489,7 @@ pub(crate) fn on_signal(cx: &mut Context<'_, impl HasClients>, host: Host, proce
                 return;
             }
             if let Some(planned) = draw_client_fault(cx, Fault::SlowDeath, host) {
-                delay = cx.dice.clients.within(planned.lasts);
+                delay = cx.dice.clients.length(planned.lasts);
             }
             if let Some(client) = cx.actors.clients_mut().get(host, process) {
                 client.killed = true;

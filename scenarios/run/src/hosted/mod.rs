@@ -140,7 +140,7 @@ pub(crate) fn on_event(cx: &mut Context<'_, impl HasHosted>, plan: HostedPlan, e
             // Memory 0 means that the machine boots. A machine that resumes or has migrated keeps its memory, and so
             // its manager.
             if memory == 0 {
-                hosted.booted = Some(cx.now.after_micros(cx.dice.vms.within(plan.boot)));
+                hosted.booted = Some(cx.now.after_micros(cx.dice.vms.length(plan.boot)));
             }
         }
         Event::MemoryReceived { process, from, .. } if process.0 == plan.vm => {

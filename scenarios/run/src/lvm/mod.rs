@@ -131,7 +131,7 @@ fn go_on(cx: &mut Context<'_, impl HasLvm>, host: Host) -> Result<(), Illegal> {
         }
         Call::Step(step) => cx.act(Action::Lvm { host, step }).map(|()| on_step(cx, host, step)),
         Call::Pause | Call::Work | Call::KillCommand(_) => {
-            pause = cx.dice.lvm.within(match call {
+            pause = cx.dice.lvm.length(match call {
                 Call::KillCommand(group) => scenario.lvm.groups[usize::from(group.0)].kill_command.unwrap_or(LVM_WORK),
                 Call::Work => LVM_WORK,
                 _ => Range::exactly(SECOND),

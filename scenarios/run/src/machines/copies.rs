@@ -198,7 +198,7 @@ impl Machines {
             // Only guests, agents and volumes need these times, so a run without them draws none.
             gives_up: match scenario.vms.is_empty() && scenario.lvm.is_empty() {
                 true => Vec::new(),
-                false => scenario.storages.iter().map(|storage| dice.within(storage.gives_up)).collect(),
+                false => scenario.storages.iter().map(|storage| dice.setting(storage.gives_up)).collect(),
             },
         }
     }

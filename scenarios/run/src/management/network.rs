@@ -328,7 +328,7 @@ fn audit(cx: &mut Context<'_, impl HasNetwork>, output: Output) {
 fn send_order(cx: &mut Context<'_, impl HasNetwork>, host: Host, order: Order) {
     let takes = match order {
         Order::Start(_) => cx.dice.vms.within(VM_START),
-        Order::SwitchOff { .. } => cx.dice.vms.within(cx.case.scenario.manager.takes),
+        Order::SwitchOff { .. } => cx.dice.vms.length(cx.case.scenario.manager.takes),
         _ => 0,
     };
     // A repeated poll would change nothing.

@@ -121,6 +121,18 @@ impl<'a> FlawSearch<'a> {
         self.search().filter(|_| (self.effort.go_on)()).unwrap_or_default()
     }
 
+    /// Returns flaws that provably act in this violation, for a caller who knows that the software is at fault. Unlike
+    /// [`FlawSearch::blame`], this runs few other seeds unless the violation is frequent.
+    pub(crate) fn acting(&mut self) -> Vec<Flaw> {
+        let is_frequent = self.unchanged.has_at_least(FREQUENT.0, FREQUENT.1);
+        let by_seeds = if is_frequent { self.by_seeds(SURE_AFTER_REPLAY) } else { None };
+        match by_seeds.or_else(|| self.by_this_run()).or_else(|| self.by_continuations()) {
+            Some(blame) => blame.flaws,
+            None if is_frequent => self.each_sufficient(),
+            None => Vec::new(),
+        }
+    }
+
     fn search(&mut self) -> Option<Blame> {
         self.flaws.first()?;
         let is_certain = self.must_hardened_hold() || self.head.mutant.is_some();

@@ -12,7 +12,7 @@ use crate::misuse::{Misuse, plain};
 use crate::screen::Screen;
 use model::history::Property;
 use model::{Event, Instant, Sink};
-use scenarios::{RunRequest, Scenario};
+use scenarios::RunRequest;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
@@ -210,7 +210,9 @@ pub(in crate::commands::gate) fn serve(screen: &mut Screen) -> Result<u8, Misuse
             continue;
         };
         if let Some((name, text)) = scenario {
-            shared = Scenario::parse(&name, &name, &text).map(SharedScenario::new).map_err(|error| error.to_string());
+            shared = scenarios::origin::parse_stored(&name, &name, &text)
+                .map(SharedScenario::new)
+                .map_err(|error| error.to_string());
         }
         let mut hashes = Vec::new();
         if let Topic::Parting { bytes } = topic {

@@ -16,8 +16,7 @@ use super::review::{Review, ReviewOptions};
 use crate::harness::budget::Budget;
 use crate::harness::canary;
 use crate::harness::gate::minimum::GateOptions;
-use crate::harness::gate::moments::MovedScenarios;
-use crate::harness::origin::is_own;
+use crate::harness::gate::variation::VariedScenarios;
 use crate::interrupt::{self, Interrupts};
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;
@@ -28,6 +27,7 @@ use real::Sanlock;
 use reports::outcome::CRASH;
 use reports::results::{CheckResult, Expectation};
 use run::JudgedRun;
+use scenarios::origin::is_own;
 use scenarios::{ProfileName, Scenario};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -53,7 +53,7 @@ pub(super) struct RealGate {
     review: Review,
     options: GateOptions,
     is_quiet: bool,
-    moved: MovedScenarios,
+    varied: VariedScenarios,
     invocation: Invocation,
 }
 
@@ -117,7 +117,7 @@ impl RealGate {
             review,
             options,
             is_quiet,
-            moved: MovedScenarios::default(),
+            varied: VariedScenarios::default(),
             invocation: invocation.clone(),
         })
     }

@@ -4,11 +4,11 @@
 
 use super::{conversation, drill};
 use crate::harness::gate::plan::Depth;
-use crate::harness::origin::is_generated;
 use crate::misuse::Misuse;
 use lease_core::printable::shown;
 use real::{Drill, Sanlock, drills};
 use scenarios::conversations::{Conversation, conversations, conversations_of_sanlock_5, profile_like};
+use scenarios::origin::is_generated;
 use scenarios::{
     Case, ClientCommand, Command, ProfileName, Scenario, close_case_seeds, generated_like, generated_named,
     generated_template, generated_template_5, nearest, seed_of_generated,

@@ -7,12 +7,12 @@ use crate::commands::gate::watcher::Watcher;
 use crate::harness::campaigns::{self, CampaignOptions, Judged, Seeds, Subject, violated_property};
 use crate::harness::gate::checked::GateCheck;
 use crate::harness::gate::minimum::{Findings, run_own_files};
-use crate::harness::origin::is_own;
 use crate::interrupt;
 use crate::progress::Progress;
 use model::excuse::Excused;
 use reports::results::{CampaignEvidence, CheckResult, Counts, Expectation, Extent, ViolatedProperty};
 use reports::verdict::CampaignFacts;
+use scenarios::origin::is_own;
 use scenarios::{Case, Expected, Policy, Scenario, Summary};
 use std::sync::Arc;
 
@@ -63,7 +63,7 @@ impl RealGate {
     fn judge_own_files<'a>(&'a self, checked: &mut Vec<GateCheck<'a>>) {
         let own = self.plan.scenarios.iter().map(Arc::as_ref).filter(|scenario| is_own(scenario));
         let watcher = Watcher::new(self.options.depth, None, self.is_quiet);
-        for verdict in run_own_files(own, &self.moved, self.options, &self.invocation, &watcher) {
+        for verdict in run_own_files(own, &self.varied, self.options, &self.invocation, &watcher) {
             match checked.iter_mut().find(|known| known.scenario.file == verdict.scenario.file) {
                 Some(known) if known.is_wrong() => {}
                 Some(known) => *known = verdict,

@@ -48,7 +48,7 @@ pub(super) fn write_storages(incident: &Incident, layout: &Layout, text: &mut St
             let _ = writeln!(text, "served_by = {}", toml_string(incident.label(server)));
         }
         if storage.is_nfs {
-            let _ = writeln!(text, "{}vers = \"4.2\"", Wait::Nfs(Mount::VDSM).keys());
+            let _ = writeln!(text, "{}vers = \"4.2\"\nio = \"threads\"", Wait::Nfs(Mount::VDSM).keys());
         }
         text.push('\n');
     }

@@ -1,0 +1,56 @@
+//! Warns where a user's file passes under an assumption that real hosts do not meet.
+
+use scenarios::origin::{is_changed, is_own};
+use scenarios::{Fault, Mount, ProfileName, Scenario, StorageKind, moments};
+
+/// The watchdog timeout of sanlock 3.8.5 is a constant, in seconds.
+const FIXED_WATCHDOG: u64 = 60;
+
+pub(crate) fn warnings(scenario: &Scenario, profile: ProfileName) -> Vec<String> {
+    if !is_own(scenario) && !is_changed(scenario) {
+        return Vec::new();
+    }
+    let one_host = "Warning: the cluster has one host, so a split brain between hosts was not tested.";
+    let one_host = (scenario.hosts.len() == 1).then(|| one_host.to_owned());
+    let of_nfs = (0..scenario.storages.len()).find_map(|storage| of_nfs_3(scenario, storage));
+    [one_host, of_watchdog(scenario, profile), of_nfs].into_iter().flatten().collect()
+}
+
+fn of_watchdog(scenario: &Scenario, profile: ProfileName) -> Option<String> {
+    let old = scenario.hosts.iter().filter(|host| {
+        host.profile.or(host.release.filter(|_| profile.is_sanlock())).unwrap_or(profile) == ProfileName::Sanlock385
+    });
+    let seconds =
+        old.filter_map(|host| host.watchdog).flat_map(|it| [it.low, it.high]).find(|it| *it != FIXED_WATCHDOG)?;
+    scenario.external.is_none().then(|| {
+        format!(
+            "Warning: these runs assume a watchdog timeout of {seconds} s, but sanlock 3.8.5 always has {FIXED_WATCHDOG} s. To \
+             test that, add --set watchdog={FIXED_WATCHDOG}."
+        )
+    })
+}
+
+/// `None` if the file states the keys itself, or if no write of a VM can be held up on this storage.
+fn of_nfs_3(scenario: &Scenario, storage: usize) -> Option<String> {
+    let is_cut = scenario.script.iter().any(|event| moments::is_cut(&event.command))
+        || [Fault::CutOne, Fault::CutAll].into_iter().any(|fault| scenario.faults.get(fault).is_some())
+        || scenario.server(storage).is_some();
+    let mount =
+        scenario.mount(storage).or((scenario.storages[storage].kind == StorageKind::Nfs).then_some(Mount::VDSM));
+    let mount = mount.filter(|mount| !mount.is_version_4 && is_cut && !scenario.vms.is_empty())?;
+    let file = scenario.table().ok()?;
+    let table = file.get("storage")?.get(storage)?;
+    let mut sentences = Vec::new();
+    if mount.is_soft && table.get("failed_writes").is_none() {
+        sentences.push(
+            "These runs assume that a failed write never lands. On NFS 3 it can, after the VM has moved: test that with \
+             failed_writes = \"land\" under [[storage]].",
+        );
+    }
+    if table.get("io").is_none() {
+        sentences.push(
+            "The VMs have io = \"native\" by default, but oVirt uses io = \"threads\" on NFS, where a write can outlive its VM.",
+        );
+    }
+    (!sentences.is_empty()).then(|| format!("Warning: {}", sentences.join(" ")))
+}
