@@ -10,6 +10,7 @@ mod check;
 mod contender;
 mod conventions;
 mod conversations;
+mod crowds;
 mod derived_worlds;
 mod digests;
 mod disk_faults;

@@ -15,12 +15,14 @@
 //! | `vms.rs` | VMs, their manager, pools and hosted engines |
 //! | `lvm.rs` | whole scenarios with volume groups, for a share of the seeds of both series |
 //! | `close_cases.rs`, `edges.rs` | small scenarios with repetitions, near-equal names, values at their limits and quick successions, for another share |
+//! | `crowds.rs` | many hosts on slow storage, for a few seeds of the first series |
 //!
 //! To draw a new key of the language, add it where its table is drawn. `scenarios/tests/what_can_happen.rs` names each
 //! key that no search draws.
 
 mod close_cases;
 mod cluster;
+mod crowds;
 mod dice;
 mod draft;
 mod edges;
@@ -95,6 +97,7 @@ pub fn seed_of_generated(name: &str) -> Option<u64> {
 /// Draws the text of a scenario, and reads it as any other file is read.
 fn draw(seed: u64, behaviours: &Behaviours, is_for_real_programs: bool, is_for_sanlock_5: bool) -> Scenario {
     let (mut draft, title) = close_cases::draw(seed, is_for_real_programs, is_for_sanlock_5)
+        .or_else(|| crowds::draw(seed, is_for_real_programs, is_for_sanlock_5))
         .or_else(|| lvm::draw(seed, is_for_real_programs, is_for_sanlock_5))
         .unwrap_or_else(|| draw_leases(seed, is_for_real_programs, is_for_sanlock_5));
     for (key, names) in [("with", &behaviours.with), ("without", &behaviours.without)] {
