@@ -20,6 +20,7 @@ mod lvm;
 mod narrator;
 mod observer;
 mod odd_ios;
+mod old_writes;
 mod outage;
 mod periods;
 mod requests;

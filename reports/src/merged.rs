@@ -108,6 +108,8 @@ impl Merged {
                 .as_ref()
                 .is_none_or(|options| options.wanted().is_none_or(|wanted| wanted == Property::Up));
             let judged = merge_scenario((&scenario, profile), extent, judges_harm.then_some(&tested), &parts, index);
+            let mut broken = parts.iter().flat_map(|part| &part.scope.broken_assumptions);
+            scope.broken_assumptions.extend(broken.find(|broken| broken.is_of(&judged)).cloned());
             scope.tested.extend(TestedIn::new(&judged, &scenario, &tested));
             results.push(judged);
             subjects.push((scenario, profile));

@@ -1,6 +1,7 @@
 //! What a command has covered: the scenarios that it has skipped, and the seeds that it has finished within its budget.
 //! JSON has these facts beside the results.
 
+use crate::account::BrokenAssumption;
 use crate::excuses::ExcusedIn;
 use crate::harm::HarmIn;
 use crate::proof::Proof;
@@ -61,6 +62,42 @@ pub struct Scope {
     #[doc(hidden)]
     #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
     pub findings: Vec<GateFinding>,
+    /// The assumptions of the fault model that the violating runs of the results have broken.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub broken_assumptions: Vec<AssumptionBrokenIn>,
+}
+
+/// The assumption that the violating run of one result has broken.
+#[doc(hidden)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AssumptionBrokenIn {
+    scenario: String,
+    profile: String,
+    seed: Option<u64>,
+    property: Option<String>,
+    assumption: Option<String>,
+    what: String,
+}
+
+impl AssumptionBrokenIn {
+    #[doc(hidden)]
+    pub fn new(judged: &CheckResult, broken: BrokenAssumption) -> AssumptionBrokenIn {
+        AssumptionBrokenIn {
+            scenario: judged.scenario.clone(),
+            profile: judged.profile.to_owned(),
+            seed: judged.seed,
+            property: judged.property.clone(),
+            assumption: broken.id().map(str::to_owned),
+            what: broken.text(),
+        }
+    }
+
+    pub(crate) fn is_of(&self, judged: &CheckResult) -> bool {
+        (&self.scenario, &*self.profile, self.seed, &self.property)
+            == (&judged.scenario, judged.profile, judged.seed, &judged.property)
+    }
 }
 
 #[doc(hidden)]

@@ -36,7 +36,7 @@ use reports::excuses::ExcusedIn;
 use reports::outcome;
 use reports::parts::{Header, Shard};
 use reports::results::{CheckResult, Expectation, worst};
-use reports::scope::{Scope, Skipped};
+use reports::scope::{AssumptionBrokenIn, Scope, Skipped};
 use reports::tested::TestedIn;
 use scenarios::{Case, ProfileName, Route, Run as _, Scenario};
 use std::collections::BTreeSet;
@@ -229,7 +229,7 @@ fn run_campaigns(selected: Selection, arguments: &Arguments, screen: &mut Screen
     let canaries = canary::run(&profiles, options.jobs, options.blind, &Interrupts);
     let budget = Budget::start(options.budget);
     let trials = engines::run(&scenarios, arguments, &options, budget, screen.is_quiet);
-    let scope = scope_of(&trials, skipped, arguments, &options);
+    let mut scope = scope_of(&trials, skipped, arguments, &options);
     let drawn = if options.generated { generated::scenario_to_show(&trials[0].deciding) } else { None };
     let mut trials = trials;
     if let Some(scenario) = &drawn {
@@ -266,6 +266,10 @@ fn run_campaigns(selected: Selection, arguments: &Arguments, screen: &mut Screen
     let results = Results::of(&trials, &canaries);
     print_summary(&results, &canaries, &scope, arguments, screen)?;
     screen.prose(&(invocation.settings_line() + &engines::explain_choice(&scenarios, arguments)))?;
+    if arguments.files.json.is_some() {
+        let all = trials.iter().flat_map(|trial| std::iter::once(&trial.deciding).chain(&trial.in_production));
+        scope.broken_assumptions = all.filter_map(|finished| broken_assumption(finished, &options)).collect();
+    }
     let describe = |index: usize| Some(failure(&trials.get(index)?.deciding, &options, &invocation));
     let outputs = outputs.describing(&results.deciding, describe);
     if let Err(error) = outputs.write_with(&results.deciding, &results.in_production, &scope) {
@@ -374,18 +378,26 @@ fn print_answers(trials: &mut [Trial<'_>], answers: &Answers<'_>, screen: &mut S
     Ok(())
 }
 
-/// Describes a result that is not the expected one, with the command that repeats it.
-fn failure(
+/// Reruns the violating run of a campaign that the output has not described, such as that of the other engine.
+fn rerun_if_undescribed(
     Finished { subject, judged, run, .. }: &Finished<'_>,
     options: &CampaignOptions,
-    invocation: &Invocation,
-) -> String {
-    // The answer may have shown the other engine.
-    let case = violating_case(judged, subject.scenario, subject.profile, options.mutant).filter(|_| run.is_none());
-    let repeated = case.and_then(|case| {
-        let route = if options.guided { case.route } else { options.route.clone() };
-        DescribedRun::run(&Case { wanted: options.property.or(case.wanted), route, ..case })
-    });
+) -> Option<DescribedRun> {
+    let case = violating_case(judged, subject.scenario, subject.profile, options.mutant).filter(|_| run.is_none())?;
+    let route = if options.guided { case.route } else { options.route.clone() };
+    DescribedRun::run(&Case { wanted: options.property.or(case.wanted), route, ..case })
+}
+
+fn broken_assumption(finished: &Finished<'_>, options: &CampaignOptions) -> Option<AssumptionBrokenIn> {
+    let repeated = rerun_if_undescribed(finished, options);
+    let broken = finished.run.as_ref().or(repeated.as_ref())?.account.broken_assumption?;
+    Some(AssumptionBrokenIn::new(&finished.judged, broken))
+}
+
+/// Describes a result that is not the expected one, with the command that repeats it.
+fn failure(finished: &Finished<'_>, options: &CampaignOptions, invocation: &Invocation) -> String {
+    let Finished { subject, judged, run, .. } = finished;
+    let repeated = rerun_if_undescribed(finished, options);
     let run = run.as_ref().or(repeated.as_ref()).filter(|_| judged.property.is_some());
     let again = run.map_or_else(selection::command_line, |described| again(&described.run.head().case(), invocation));
     described::failure(judged, subject.profile, run.map(|described| &described.account), &again)

@@ -1,7 +1,7 @@
 //! The simulator and the worlds have the faults that the manual names, and an answer names a broken assumption.
 
 use crate::support::{
-    assert_has, assert_misuse, depth, folder, is_wide, leaselab_in, printed, read, root, run, sanlock_5,
+    assert_has, assert_misuse, depth, folder, is_wide, json, leaselab_in, printed, read, root, run, sanlock_5,
     sanlock_is_installed, width,
 };
 use scenarios::Scenario;
@@ -81,6 +81,56 @@ fn each_old_write_and_the_undeclared_child_name_their_assumption_with_each_kind_
     );
 }
 
+/// Requires two owners, and that the output and the JSON name the assumption. Returns the output.
+fn assert_breaks(name: &str, file: &str, assumption: &str) -> String {
+    let folder = desk(name, file);
+    let text = run(&folder, "simulate my.toml --profile hardened --property I-EX --seed 0 --json out.json", 1);
+    assert_has(&text, &["Two hosts owned", &format!("That breaks assumption {assumption}.")]);
+    assert_eq!(json(&folder.join("out.json"))["broken_assumptions"][0]["assumption"], assumption);
+    text
+}
+
+#[test]
+fn a_stray_write_that_frees_a_host_id_breaks_a13() {
+    let file = case("old-free");
+    assert_has(&assert_breaks("old-free", &file, "A13"), &["free the host id of a live owner"]);
+    assert_breaks("old-free", &file.replace("effect =", "twice = true\neffect ="), "A13");
+    let folder = desk("old-free", &(file + "[[lockspace]]\nleases = 'caw'"));
+    run(&folder, "simulate my.toml --profile hardened --property I-EX --seeds 10", 0);
+}
+
+#[test]
+fn a_late_rebuild_or_update_of_an_index_breaks_a14() {
+    let file = case("late-rebuild");
+    assert_has(&assert_breaks("late-index", &file, "A14"), &["each create, delete, update, rebuild and format"]);
+    assert_breaks("late-index", &file.replace("\"rebuild\"", "'add'\nname = 'web'\noffset = 10485760"), "A14");
+    // The rule for operators: the path is back before another host changes the index.
+    let folder = desk("late-index", &file.replace("\"200s\"", "'140s'").replace("\"201s\"", "'141s'"));
+    run(&folder, "simulate my.toml --profile hardened --seeds 4", 0);
+}
+
+#[test]
+fn a_stray_write_to_an_index_breaks_a13() {
+    let file = case("late-rebuild").replace("\"201s\"", "'1s'") + "[expect]\nbeyond = true";
+    assert_breaks("stray-index", &file, "A13");
+}
+
+#[test]
+fn the_json_names_the_assumption_for_both_engines_and_after_a_merge() {
+    let folder = desk("json", &case("late-rebuild"));
+    let broken = |command: &str, file: &str| {
+        run(&folder, &format!("{command} -q --json {file}"), 1);
+        json(&folder.join(file))["broken_assumptions"].as_array().unwrap().clone()
+    };
+    let command = "simulate my.toml --property I-EX --seeds 2";
+    let both = broken(command, "both.json");
+    assert_eq!([&both[0]["profile"], &both[1]["profile"]], ["hardened", "sanlock_3_8_5"]);
+    for part in [1, 2] {
+        broken(&format!("{command} --profile hardened --shard {part}/2"), &format!("{part}.json"));
+    }
+    assert_eq!(broken("merge 2.json 1.json", "merged.json"), both[..1]);
+}
+
 #[test]
 fn the_real_daemons_have_two_owners_in_each_of_them() {
     let programs = sanlock_is_installed().then(|| "/usr/sbin/sanlock".to_owned()).into_iter().chain(sanlock_5());
@@ -155,7 +205,7 @@ fn the_first_world_of_paxos_has_two_owners_without_each_of_five_fixes() {
         let folder = folder("fault-model-paxos");
         std::fs::write(folder.join("check-paxos-2.toml"), file).unwrap();
         assert_has(&run(&folder, "gate check-paxos-2.toml --json out.json", 1), &["I-EX is violated"]);
-        assert_eq!(crate::support::json(&folder.join("out.json"))["searches"][0]["checker"], "stateright");
+        assert_eq!(json(&folder.join("out.json"))["searches"][0]["checker"], "stateright");
     }
 }
 

@@ -103,6 +103,12 @@ fn a_stray_write_before_a_clean_grant_is_not_blamed() {
         let text = failure("stray", &file.replace("'2s'", effect), &format!("{OLD} --property {property}"));
         assert!(text.contains("without a watchdog") && !text.contains("A13"), "{text}");
     }
+    // A stray renewal rolls the delta lease back, but the host rejoins long before the stall.
+    let renewal = file
+        .replace("'block', effect = '2s'", "'delta', effect = '30s'")
+        .replace("{ at = '105s',", "{ at = '380s', host = 'A', do = 'spawn' }, { at = '390s',");
+    let text = failure("stray", &renewal, &format!("{OLD} --property I-EX"));
+    assert!(text.contains("without a watchdog") && !text.contains("A13"), "{text}");
 }
 
 #[test]

@@ -24,7 +24,10 @@ impl Remedies {
             if let FailedWriteOfVm | WriteOutlivedVm = broken {
                 return "sanlock can end a VM, but cannot take back a write that NFS has kept.".to_owned();
             }
-            return format!("Leases rest on assumption A{}, also with all of leaselab's fixes.", broken as u8);
+            return format!(
+                "Leases rest on assumption {}, also with all of leaselab's fixes.",
+                broken.id().unwrap_or_default()
+            );
         }
         if let (Some(wait), None) = (&self.lease_wait, &self.fix) {
             let rest = if wait.exceeds_limit { "" } else { " leaselab could not trace the rest of the downtime." };
