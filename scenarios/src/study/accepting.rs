@@ -34,7 +34,17 @@ pub fn find_accepted(
     let has_random_faults = scenario.faults.iter().any(|(_, wish)| wish.is_some());
     let spare = if given.is_none() && has_random_faults { SPARE } else { 0..0 };
     let given = given.unwrap_or(SEARCHED);
-    let (found, symptoms) = find_failures((scenario, profile), given.clone(), jobs, go_on);
+    let (mut found, symptoms) = find_failures((scenario, profile), given.clone(), jobs, go_on);
+    let search = SplitBrainSearch::new(profile, jobs, go_on);
+    let mut rare = None;
+    if !found.witnesses.is_empty() && found.witnesses.iter().all(|it| !it.property.rule().is_split_brain) {
+        rare = search.first(scenario, spare.clone()).map(|(seed, _)| seed);
+    }
+    if let Some(seed) = rare {
+        let (mut more, _) = find_failures((scenario, profile), seed..seed + 1, jobs, go_on);
+        more.witnesses.retain(|new| found.witnesses.iter().all(|known| known.property != new.property));
+        found.witnesses.extend(more.witnesses);
+    }
     let has = |is_wanted: fn(Property) -> bool| found.witnesses.iter().any(|witness| is_wanted(witness.property));
     accepted.harm = has(|it| it == Property::Up).then(|| accepted.harm.unwrap_or_default().with(&symptoms));
     let known = accepted.causes.map_or(Vec::new(), Causes::bugs);
@@ -43,8 +53,9 @@ pub fn find_accepted(
     } else if accepted.causes != Some(Causes::Any) {
         // A further fix leads the gate's usual seeds another way, so they are searched again.
         let usual = seeds_with(scenario, profile, SEARCHED).filter(|_| !known.is_empty());
-        let seeds = Vec::from_iter(seeds_with(scenario, profile, given).chain(usual).collect::<BTreeSet<_>>());
-        accepted.causes = Some(SplitBrainSearch::new(profile, jobs, go_on).causes(scenario, known, &seeds, spare));
+        let seeds =
+            Vec::from_iter(seeds_with(scenario, profile, given).chain(usual).chain(rare).collect::<BTreeSet<_>>());
+        accepted.causes = Some(search.causes(scenario, known, &seeds, spare));
     }
     (Found { complete: go_on(), ..found }, accepted)
 }
