@@ -10,6 +10,7 @@ use crate::harness::campaigns::{CampaignOptions, Seeds, Subject};
 use crate::interrupt::may_go_on;
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;
+use crate::pages::About;
 use crate::run_files::{RunFiles, again, write_run_files};
 use crate::screen::Screen;
 use crate::selection::word;
@@ -84,8 +85,8 @@ impl Answers<'_> {
         match &finished.run {
             Some(described) if finished.judged.counts.seeds > 0 => write_run_files(
                 &mut finished.judged,
-                (&described.run, searched.as_ref()),
-                &again,
+                &described.run,
+                About { searched: searched.as_ref(), ..About::new(&again) },
                 self.invocation,
                 self.run_files,
                 screen,

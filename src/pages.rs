@@ -34,12 +34,14 @@ pub(crate) struct About<'a> {
     pub(crate) tries_remedies: bool,
     /// The result of a search for the cause that was made already.
     pub(crate) searched: Option<&'a Remedies>,
+    /// The lines about the model checker's search, if the run is its counterexample.
+    pub(crate) search: &'a str,
 }
 
 impl<'a> About<'a> {
     /// Describes an ordinary page: with remedies, and without evidence or doubt.
     pub(crate) fn new(again: &'a str) -> About<'a> {
-        About { again, evidence: &[], doubt: None, tries_remedies: true, searched: None }
+        About { again, evidence: &[], doubt: None, tries_remedies: true, searched: None, search: "" }
     }
 }
 
@@ -82,7 +84,8 @@ pub(crate) fn page_with(run: &dyn Run, explorer: Explorer<'_>, about: &About<'_>
         remedies.helpful = Remedies::of_steps(run.head(), account);
     }
     let trace = page::kept::element(run).map_err(Misuse::new)?;
-    Ok(RunPage { head: run.head(), account, remedies: &remedies, evidence, again: about.again, explorer }.text()
+    Ok(RunPage { head: run.head(), account, remedies: &remedies, evidence, again: about.again, explorer }
+        .text_with_search(about.search)
         + &trace)
 }
 

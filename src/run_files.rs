@@ -113,7 +113,9 @@ impl RunFiles {
         let command_of = |check: &CheckResult| self.commands.borrow().get(check.page.as_ref()?).cloned();
         let mut notes = reports::tested::lines(&scope.tested);
         if let ([proof], [check]) = (&scope.searches[..], judged) {
-            notes += &if check.property.is_none() { proof.lines(true) } else { proof.finder_line() };
+            let states = check.searched.as_ref().map_or(0, |searched| searched.unique_states);
+            notes += &proof.first_lines();
+            notes += &if check.property.is_none() { proof.lines(true) } else { proof.finder_lines(states) };
         }
         let text = || index.text_with_section(&command_of, &notes, &Default::default());
         let fill = |file: &mut File| file.write_all(text().as_bytes());
@@ -165,12 +167,13 @@ pub(crate) fn refresh_story(trace: &mut Trace) {
 /// file cannot be written, reports the error and does not change the verdict.
 pub(crate) fn write_run_files(
     judged: &mut CheckResult,
-    (run, searched): (&dyn Run, Option<&page::remedies::Remedies>),
-    again: &str,
+    run: &dyn Run,
+    about: About<'_>,
     invocation: &Invocation,
     run_files: &RunFiles,
     screen: &mut Screen,
 ) -> Result<(), Misuse> {
+    let (again, about) = (about.again, About { doubt: reports::outcome::doubt(judged), ..about });
     let name = format!("{}-{}", run.head().scenario.name, run.head().seed);
     match run_files.traces.write(&format!("{name}.trace"), |file| run.write(&mut interrupt::Writer::new(file))) {
         Ok(file) => judged.trace = file,
@@ -189,10 +192,7 @@ pub(crate) fn write_run_files(
     }
     // The page is only built if it is wanted. After an interrupt it would show only a part of the run, so that is an
     // error.
-    let build_page = || match page_of(
-        &Interruptible(run),
-        &About { doubt: reports::outcome::doubt(judged), searched, ..About::new(again) },
-    ) {
+    let build_page = || match page_of(&Interruptible(run), &about) {
         _ if interrupt::must_end() => Err(io::Error::other("interrupted")),
         page => page.map_err(|error| io::Error::other(error.to_string())),
     };

@@ -6,8 +6,9 @@
 //! ```
 
 use crate::parts::Header;
+use crate::proof::partial;
 use crate::released::WithOldKeys;
-use crate::results::CheckResult;
+use crate::results::{CheckResult, Expectation};
 use crate::scope::Scope;
 use serde::Serialize;
 
@@ -58,7 +59,8 @@ impl Entry<'_> {
     fn new(judged: &CheckResult) -> Entry<'_> {
         let never_happened = judged.searched.as_ref().map(|_| judged.not_exercised.clone());
         let mut result = WithOldKeys::new(judged);
-        if never_happened.is_some() {
+        let is_undecided_by_them = judged.standing == Expectation::Undecided && partial::has_unsearched_faults(judged);
+        if never_happened.is_some() && !is_undecided_by_them {
             result.judged.to_mut().not_exercised.clear();
         }
         Entry { result, never_happened }

@@ -4,6 +4,7 @@
 //! The `verdict` of a check says what it found. Its `standing` says whether the scenario expects that verdict.
 
 use crate::account::{Rule, Severity, rule};
+use crate::proof::partial;
 use crate::results::{CampaignVerdict, CheckResult, Expectation, WitnessAdvice};
 use lease_core::printable::shown;
 use model::external::External;
@@ -59,6 +60,9 @@ pub fn headline(judged: &CheckResult) -> String {
 /// Returns the result of a check as a sentence without its full stop. `only` is the property that was searched for, if
 /// all others were ignored.
 pub fn headline_about(judged: &CheckResult, only: Option<Property>) -> String {
+    if let Some(qualified) = partial::headline(judged) {
+        return qualified;
+    }
     let extent = match &judged.searched {
         Some(searched) => counted(searched.unique_states, "state"),
         None => counted(judged.runs(), if judged.guided.is_some() { "guided run" } else { "run" }),
@@ -104,6 +108,9 @@ pub fn doubt(judged: &CheckResult) -> Option<String> {
 #[doc(hidden)]
 pub fn never_happened(judged: &CheckResult) -> Option<String> {
     let searched = judged.searched.as_ref().filter(|_| !judged.not_exercised.is_empty())?;
+    if partial::has_unsearched_faults(judged) {
+        return Some(format!("Not searched: {}.", judged.not_exercised.join(", ")));
+    }
     let extent = if searched.complete { "" } else { " before the search stopped" };
     Some(format!("Not tested: {} never happened{extent}.", judged.not_exercised.join(", ")))
 }
@@ -115,6 +122,9 @@ pub fn headline_of_all(judged: &[CheckResult], only: Option<Property>) -> String
     let all = grouped(judged.len() as u64);
     match (judged, count(Expectation::Unexpected), count(Expectation::Undecided)) {
         ([one], ..) => headline_about(one, only),
+        (_, 0, 0) if judged.iter().any(|it| partial::headline(it).is_some()) => {
+            format!("All {all} verdicts are as expected, but some searches were partial")
+        }
         (_, 0, 0) => format!("All {all} verdicts are as expected"),
         (_, 0, open) => format!("Not decided: {open} of {all} verdicts"),
         (_, wrong, _) => format!("{wrong} of {all} verdicts went wrong"),
@@ -186,6 +196,9 @@ pub fn explanation(judged: &CheckResult) -> String {
     let expected = match (judged.standing, &judged.expected_properties[..]) {
         (Expectation::Undecided, _) => return judged.why.clone(),
         (Expectation::Expected, named) if named.contains(&first_property) => "as expected".to_owned(),
+        (Expectation::Expected, named) if judged.searched.is_some() => {
+            format!("which underlies the expected {}", named.join(", "))
+        }
         (Expectation::Unexpected, named) if named.contains(&property.as_str()) => {
             "but not in a way that [expect] accepts".to_owned()
         }
@@ -213,6 +226,17 @@ pub fn engine_line(profile: ProfileName, real: Option<&str>) -> String {
     let Some(name) = real else { return format!("This is a simulation of {}.\n", simulated(profile)) };
     let versions = External::named(name).versions();
     format!("This is a simulation in which the real sanlock {} managed the leases.\n", shown(&versions))
+}
+
+/// Like [`engine_line`], for the result of a campaign or of a search.
+#[doc(hidden)]
+pub fn method_line(judged: &CheckResult, profile: ProfileName) -> String {
+    if judged.searched.is_some() { checked_line(profile) } else { engine_line(profile, judged.sanlock.as_deref()) }
+}
+
+#[doc(hidden)]
+pub fn checked_line(profile: ProfileName) -> String {
+    format!("This is a model check of {}.\n", simulated(profile))
 }
 
 /// Says what a profile stands for, as a noun phrase that ends with its name.

@@ -1,13 +1,12 @@
 //! What a search of the model checker has covered: who has searched, for which rules, in which world, and what that
 //! world leaves out. The terminal, the page and JSON all take it from here.
 
-mod cluster;
 mod derived;
+pub(crate) mod partial;
 mod words;
 
-pub use cluster::describe_cluster;
 #[doc(hidden)]
-pub use derived::{Derivation, WorldExtent, WorldSearch};
+pub use derived::{BeyondFile, Derivation, Relation, WorldExtent, WorldSearch};
 
 use crate::account::rule;
 use crate::results::{CampaignVerdict, CheckResult};
@@ -39,7 +38,7 @@ impl Checker {
 #[non_exhaustive]
 pub struct Proof {
     pub scenario: String,
-    profile: &'static str,
+    pub profile: &'static str,
     pub checker: Checker,
     /// The other checker, if it has come to the same result.
     pub confirmed_by: Option<Checker>,
@@ -62,7 +61,7 @@ pub struct Proof {
     /// Whether the world has only the orders with few interruptions.
     #[serde(skip)]
     pub has_few_orders: bool,
-    /// What [`describe_cluster`] says about the world.
+    /// The hosts and faults of the world, in sentences.
     #[serde(skip)]
     pub cluster: String,
     /// Further sentences about what was not tested.

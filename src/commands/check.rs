@@ -16,6 +16,7 @@ use crate::harness::stopwatch::Stopwatch;
 use crate::interrupt;
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;
+use crate::pages::About;
 use crate::result_files::Outputs;
 use crate::run_files::{RunFiles, write_run_files};
 use crate::scope;
@@ -30,7 +31,7 @@ use model::checker::search::Order;
 use model::history::Property;
 use reports::account::Account;
 use reports::results::{CampaignVerdict, CheckResult, worst};
-use reports::scope::{Scope, Skipped};
+use reports::scope::{AssumptionBrokenIn, Scope, Skipped};
 use reports::{outcome, table};
 use scenarios::{Behaviours, CheckPlan, ProfileName, Scenario, UnknownBehaviour};
 use std::net::SocketAddr;
@@ -46,6 +47,12 @@ pub(crate) struct Arguments {
     /// Also derive worlds from the files of a folder that have no `[check]` part
     #[arg(long, requires = "scenarios")]
     derive_worlds: bool,
+    /// In derived worlds, also fail for a violation that needs more faults or longer delays than the file allows
+    #[arg(long)]
+    beyond_file: bool,
+    /// In derived worlds, search each takeover to its end. That can take minutes and several GiB
+    #[arg(long)]
+    exhaustive: bool,
     /// The simulated sanlock: sanlock_3_8_5, sanlock_5_1, or hardened, which is sanlock with leaselab's
     /// fixes. By default that of the file, or else hardened. Scenarios without leases take without_leases
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
@@ -215,7 +222,14 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let (mutant, only, reductions) = (arguments.mutant(), arguments.property, &changes.reductions[..]);
     let subjects: Vec<_> = scenarios
         .iter()
-        .map(|scenario| FileSubject { scenario, profile: arguments.profile_of(scenario), mutant, only, reductions })
+        .map(|scenario| FileSubject {
+            mutant,
+            only,
+            reductions,
+            counts_beyond: arguments.beyond_file,
+            is_exhaustive: arguments.exhaustive,
+            ..FileSubject::new(scenario, arguments.profile_of(scenario))
+        })
         .collect();
     let selected = subjects.iter().map(FileSubject::main_world).collect::<Result<Vec<_>, _>>()?;
     let ordinary = scenarios.iter().find(|scenario| scenario.check.is_none());
@@ -227,7 +241,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         )));
     }
     if let Some(address) = arguments.serve {
-        if ordinary.is_some() {
+        if ordinary.is_some_and(|it| arguments.profile_of(it) != ProfileName::WithoutLeases) {
             screen.warn("Of the file's worlds, the Explorer shows the ballots of two hosts that ask twice.");
         }
         return serve(&selected, arguments, address, screen);
@@ -252,6 +266,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let (mut judged, mut steps, mut scope) = (Vec::new(), Vec::new(), Scope::default());
     let mut ways_to_repeat = Vec::new();
     for subject @ FileSubject { scenario, profile, .. } in subjects {
+        let again = reproducing_command(scenario, arguments, &changes);
+        let subject = FileSubject { command: Some(&again), ..subject };
         let mut answer = subject.search(&search_options, &Progress::of_steps(screen.is_quiet))?;
         let is_plain_hardened = profile == ProfileName::Hardened && mutant.is_none() && changes == Changes::default();
         if is_plain_hardened && answer.judged.verdict == CampaignVerdict::Holds {
@@ -263,7 +279,6 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
                 is_alone,
             )?;
         }
-        let again = reproducing_command(scenario, arguments, &changes);
         if !only_sums_up {
             print_answer(&answer, &subject, &again, arguments, screen)?;
         }
@@ -271,7 +286,11 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             screen.warn(&warning);
         }
         if let Some(trace) = answer.trace().cloned() {
-            write_run_files(&mut answer.judged, (&trace, None), &again, &Invocation::default(), &run_files, screen)?;
+            let broken = Account::of_run(&trace, &interrupt::may_go_on).ok().and_then(|it| it.broken_assumption);
+            scope.broken_assumptions.extend(broken.map(|broken| AssumptionBrokenIn::new(&answer.judged, broken)));
+            let search = &(answer.proof.first_lines() + &answer.proof.finder_lines(answer.states()));
+            let about = About { search, ..About::new(&again) };
+            write_run_files(&mut answer.judged, &trace, about, &Invocation::default(), &run_files, screen)?;
         }
         screen.say(if is_alone || only_sums_up { "" } else { "\n" })?;
         steps.push(answer.complete_up_to_steps);
@@ -426,6 +445,9 @@ fn reproducing_command(scenario: &Scenario, arguments: &Arguments, changes: &Cha
     let mut command = format!("leaselab check {word}{set} --profile {}", arguments.profile_of(scenario));
     if let Some(property) = arguments.property {
         command += &format!(" --property {property}");
+    }
+    for (flag, is_given) in [(" --beyond-file", arguments.beyond_file), (" --exhaustive", arguments.exhaustive)] {
+        command.extend(is_given.then_some(flag));
     }
     let Changes { behaviours: Behaviours { with, without }, reductions } = changes;
     for (flag, names) in [("--with", with), ("--without", without), ("--no-reduction", reductions)] {

@@ -14,7 +14,6 @@ use explain::procedures::{self, Instructions, Names};
 use lease_core::api::Coverage;
 use lease_core::mutants::{Mutant, Place};
 use lease_core::profile::Profile;
-use model::checker::plan::Plan;
 use model::history::Property;
 use reports::account::rule;
 use reports::table::columns;
@@ -239,16 +238,7 @@ fn listed_world(world: Scenario) -> ListedWorld {
         title: world.title().to_owned(),
         beyond: world.beyond,
         hosts: world.hosts.len(),
-        kind: match check.plan {
-            _ if world.contender().is_some() => "contender",
-            Plan::Ballots(_) => "ballots",
-            Plan::HostIds(_) => "host-ids",
-            Plan::Leases(_) => "leases",
-            Plan::Machines(_) => "machines",
-            Plan::Cluster(_) => "cluster",
-            Plan::Pool(_) => "pool",
-            Plan::Lvm(_) => "lvm",
-        },
+        kind: world.world_kind().expect("it is a world").name(),
         long: check.long,
         unique_states: check.unique(world.usual_profile()),
         expected: world.profiles().map(|profile| (profile.id(), world.expected(profile).to_string())).collect(),

@@ -4,7 +4,7 @@ use super::check::{self, SearchOptions};
 use super::supervisor::Supervisor;
 use model::checker::search::Order;
 use scenarios::acceptance::Acceptance;
-use scenarios::{CheckPlan, Claim, EngineUnderTest, Retest, Trace};
+use scenarios::{CheckPlan, Claim, EngineUnderTest, Retest, Trace, WorldKind, ticks};
 
 /// The world of an outdated trace is searched up to so many states, and with so many bytes.
 const STATES: u64 = 500_000;
@@ -16,9 +16,20 @@ pub(crate) fn run(trace: &Trace, engine: &EngineUnderTest, supervisor: &dyn Supe
     let (mut searched, mut others) = ("its scenario".to_owned(), Vec::new());
     if let Some(plan) = trace.scenario.check.as_ref().filter(|_| retest.is_open(trace)) {
         let Trace { profile, mutant, wanted: only, .. } = retest.run;
-        let plan = &CheckPlan { states: Some(STATES), ..plan.clone() };
-        let options = SearchOptions { order: Order::BreadthFirst, as_written: false, ..SearchOptions::new(1, MEMORY) };
-        let subject = check::Subject { scenario: &trace.scenario, plan, profile, mutant, only };
+        // A counterexample of a derived world is stored with a tick of one second, which is too short for a search.
+        let is_in_seconds = plan.tick == 1 && trace.scenario.world_kind().is_some_and(WorldKind::is_scaled);
+        let coarse = is_in_seconds.then(|| ticks::coarse(&trace.scenario)).filter(|tick| *tick > 1);
+        let scaled = coarse.and_then(|tick| ticks::with_tick(&trace.scenario, tick).ok());
+        let scenario = scaled.as_ref().unwrap_or(&trace.scenario);
+        let plan = &CheckPlan { states: Some(STATES), ..scenario.check.as_ref().unwrap_or(plan).clone() };
+        let in_seconds = scaled.as_ref().map(|_| trace.scenario.clone().into());
+        let options = SearchOptions {
+            order: Order::BreadthFirst,
+            as_written: false,
+            in_seconds,
+            ..SearchOptions::new(1, MEMORY)
+        };
+        let subject = check::Subject { scenario, plan, profile, mutant, only };
         // The simulator may have named another rule for the path than the world watches.
         let any_rule = |_| check::search(&check::Subject { only: None, ..subject }, &options, supervisor);
         searched = "no state of its world".to_owned();

@@ -23,7 +23,7 @@ fn assert_keeps_up_with_sanlock(text: &str, seeds: u64) {
 #[test]
 fn a_crowd_gets_at_least_half_of_the_grants_of_sanlock() {
     let text = read(&root().join("tests/data/fault-model/crowd.toml"));
-    assert_keeps_up_with_sanlock(&text.replace("30min", &format!("{}min", depth(5, 30))), depth(1, 20));
+    assert_keeps_up_with_sanlock(&text.replace("30min", &format!("{}min", depth(5, 30))), depth(1, 100));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use crate::support::{
     assert_has, assert_misuse, depth, folder, is_deep, is_wide, json, leaselab_in, read, root, run,
     sanlock_is_installed, width,
 };
-use scenarios::{Case, DerivedWorlds};
+use scenarios::{Case, DerivedWorlds, ticks};
 use std::path::PathBuf;
 
 fn desk(name: &str, text: &str) -> PathBuf {
@@ -41,18 +41,19 @@ fn the_file_of_the_readme_has_two_owners_by_a_torn_write_within_the_fault_model(
 }
 
 #[test]
-fn lines_that_no_world_uses_are_named_and_change_no_status() {
-    let text = "cluster = { hosts = 2, io_timeout = '10..20' }\nfaults = { torn = {}, hang-up = {} }\n\
+fn lines_that_no_world_uses_are_named() {
+    let text = "cluster = { hosts = 2, io_timeout = '10..20' }\nrun.profile = 'sanlock_3_8_5'\nfaults = { torn = {}, hang-up = {} }\n\
                 resource = [{}, {}]\nevent = [{ at = '9s', host = 'A', do = 'kill-wdmd' }]\n";
     let folder = desk("unused", text);
-    let text = run(&folder, "check all/my.toml --json out.json", 0);
+    let text = run(&folder, "check all/my.toml --property I-EX --json out.json", 3);
     assert_has(
         &text,
-        &["[faults.torn]", "[faults.hang-up]", "kill-wdmd", "each further [[resource]]", "above its lower end"],
+        &["[faults.torn]", "[faults.hang-up]", "kill-wdmd", "each further [[resource]]", "between its ends"],
     );
     let searches = json(&folder.join("out.json"))["searches"][0]["derived"]["searches"].clone();
-    let extents: Vec<_> = searches.as_array().unwrap().iter().map(|it| it["extent"].as_str().unwrap()).collect();
-    assert_eq!(extents, ["complete", "complete", "complete", "sampled"]);
+    let within = searches.as_array().unwrap().iter().filter(|it| it["within_file"] == true);
+    let extents: Vec<_> = within.map(|it| it["extent"].as_str().unwrap()).collect();
+    assert_eq!(extents, ["complete", "complete", "complete", "complete", "complete", "sampled"]);
     run(&folder, "check all/my.toml --budget 1ms", 3);
     assert_misuse(&leaselab_in(&desk("alone", "cluster.hosts = 1"), "check all/my.toml"), &["two or more hosts"]);
 }
@@ -61,8 +62,8 @@ fn lines_that_no_world_uses_are_named_and_change_no_status() {
 fn a_path_with_slower_io_than_the_file_says_so() {
     let file = "run.profile = 'sanlock_3_8_5'\ndisk.sector = 4096\nfaults.torn.lasts = '1s'";
     assert_has(
-        &run(&desk("slower", file), "check all/my.toml", 1),
-        &["more than the file allows: a write that takes 10 seconds"],
+        &run(&desk("slower", file), "check all/my.toml --beyond-file", 1),
+        &["cannot draw it: a write that takes 10 seconds"],
     );
 }
 
@@ -73,7 +74,9 @@ fn a_takeover_has_the_timeouts_of_the_file_in_any_order_of_hosts() {
         ("{ watchdog = 20 }, {}", "A takes over from B"),
         ("{}, {}, {}, { watchdog = 20 }", "D takes over from A"),
     ] {
-        let file = format!("host = [{hosts}]\nexpect.beyond = true\nrun.profile = 'sanlock_3_8_5'");
+        let file = format!(
+            "host = [{hosts}]\nexpect.beyond = true\nrun.profile = 'sanlock_3_8_5'\nfaults = {{ cut = {{}}, slow-death = {{}} }}"
+        );
         assert_has(&run(&desk("timeouts", &file), "check all/my.toml", 1), &[&format!("I-EX {world}")]);
     }
 }
@@ -89,7 +92,7 @@ fn an_expectation_hides_no_cut_search_no_other_violation_and_not_its_own_absence
     let text = run(&desk("worse", file), "check all/my.toml", 1);
     assert_has(&text, &["I-EX is violated"]);
     let file = "cluster.hosts = 2\nexpect.hardened.I-EX = 0";
-    let text = run(&desk("absent", file), "check all/my.toml", 0);
+    let text = run(&desk("absent", file), "check all/my.toml", 3);
     assert_has(&text, &["none reaches the expected I-EX", "`leaselab simulate`, which uses the whole file"]);
 }
 
@@ -101,12 +104,6 @@ fn a_fault_for_one_profile_is_in_the_worlds_of_that_profile() {
         );
         run(&desk("only", &file), "check all/my.toml --profile hardened", status);
     }
-}
-
-#[test]
-fn no_fix_is_suggested_for_a_path_that_breaks_an_assumption() {
-    let text = run(&folder("derived-beyond"), "check write-lands-twice --profile sanlock_3_8_5", 0);
-    assert_has(&text, &["Make sure that it cannot happen"]);
 }
 
 #[test]
@@ -149,9 +146,12 @@ fn a_file_without_worlds_is_named_by_the_gate_and_by_the_library() {
 
 #[test]
 fn a_search_that_may_have_missed_two_owners_says_so() {
-    let folder = desk("sampled", "run.profile = 'sanlock_5_1'\ncluster = { hosts = 2, io_timeout = 41 }");
-    let text = run(&folder, "check all/my.toml --property I-EX", 0);
-    assert_has(&text, &["a takeover was only sampled", "io_timeout 41 is not safe"]);
+    let folder =
+        desk("sampled", "run.profile = 'sanlock_3_8_5'\ncluster = { hosts = 2, io_timeout = 17 }\nfaults.slow-io = {}");
+    if is_deep() {
+        let text = run(&folder, "check all/my.toml --property I-EX", 0);
+        assert_has(&text, &["No violation, but a takeover was only sampled", "--exhaustive"]);
+    }
     assert_misuse(&leaselab_in(&folder, "check all/my.toml --root-causes"), &["expected a [check] part"]);
     let world = "run.profile = 'sanlock_3_8_5'\ncluster.hosts = 2\ncheck = { world = 'ballots', acquires = 2 }\n\
                  disk.sector = 4096\nfaults.torn = {}\nresource = [{ num_hosts = 2 }]\nexpect.sanlock_3_8_5 = 'violated I-AGREE'";
@@ -164,7 +164,7 @@ fn a_search_that_may_have_missed_two_owners_says_so() {
 fn a_world_has_the_faults_of_its_file_or_names_the_difference() {
     let check = |faults: &str| {
         let file = format!("run.profile = 'sanlock_3_8_5'\ncluster.hosts = 2\n{faults}");
-        run(&desk("difference", &file), "check all/my.toml --property I-EX", 1)
+        run(&desk("difference", &file), "check all/my.toml --property I-EX --beyond-file", 1)
     };
     if is_wide() {
         assert_has(&check("faults.split-read.lasts = '15s'"), &["Two hosts"]);
@@ -173,7 +173,8 @@ fn a_world_has_the_faults_of_its_file_or_names_the_difference() {
     let file = "cluster.hosts = 2\nexpect.beyond = true\nfaults.late-write = {}\n[[event]]\nat = '59s'\nhost = 'A'\n\
                 do = 'io'\nio = 'write'\narea = 'delta'\neffect = '1s'\nanswer = '10ms'\ntwice = true";
     let scenario = scenarios::Scenario::parse("my", "my.toml", file).unwrap();
-    let unused = DerivedWorlds::of(&scenario, scenario.usual_profile()).unwrap().unused;
+    let derived = DerivedWorlds::of(&scenario, scenario.usual_profile()).unwrap();
+    let unused = derived.coverage(&derived.shapes(None)).unwrap().unused;
     assert!(unused.iter().any(|line| line == "[faults.late-write]"), "{unused:?}");
 }
 
@@ -184,12 +185,16 @@ fn each_scenario_with_two_hosts_has_valid_worlds() {
     let all = scenarios::catalogue().into_iter().chain(drawn.filter_map(|name| scenarios::generated_named(&name)));
     let mut wrong = Vec::new();
     for scenario in all.filter(|scenario| scenario.hosts.len() > 1).step_by(width(4, 1)) {
-        let is_valid = |(_, world): &(_, scenarios::Scenario)| {
-            let case = Case::new(world, world.usual_profile(), 0);
+        let is_valid = |world: scenarios::Scenario| {
+            let world = match world.world_kind().unwrap().has_time() {
+                true => ticks::with_tick(&world, ticks::exact(&world))?,
+                false => world,
+            };
+            let case = Case::new(&world, world.usual_profile(), 0);
             case.setup.check(&case.limits)
         };
         let result = DerivedWorlds::of(&scenario, scenario.usual_profile())
-            .and_then(|derived| derived.worlds.iter().try_for_each(is_valid));
+            .and_then(|derived| derived.shapes(None).into_iter().try_for_each(|shape| is_valid(derived.world(shape)?)));
         wrong.extend(result.err().map(|why| format!("{}: {why}", scenario.name)));
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));

@@ -11,6 +11,8 @@ mod contender;
 mod conventions;
 mod conversations;
 mod crowds;
+mod derived_differential;
+mod derived_verdicts;
 mod derived_worlds;
 mod digests;
 mod disk_faults;

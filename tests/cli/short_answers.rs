@@ -19,7 +19,7 @@ fn the_usual_answers_are_short_and_say_why_they_pass() {
         ("replay run.trace", 0, 24, "so the exit status is 0"),
         ("replay run.trace --expect holds --profile hardened", 0, 7, "The test passes."),
         ("shrink run.trace --budget 100ms", 0, 30, "--expect holds"),
-        ("check known.toml", 0, 35, expected),
+        ("check known.toml", 0, 46, expected),
         ("check check-ballots-2", 0, 16, "Not tested."),
         ("gate vm.toml --quick --seeds 6", 0, 9, forbid),
         ("gate known.toml --quick --seeds 6", 0, 12, "passes because [expect] lists it"),

@@ -215,7 +215,7 @@ fn check_counts_the_states_of_a_world_that_holds() {
         expect![[r#"
             status 0
             No rule is broken in any of 28,868 states.
-            This is a simulation of a repaired sanlock that only leaselab has (hardened).
+            This is a model check of a repaired sanlock that only leaselab has (hardened).
             The model checker stateright has tried every possible order of events. Here, 2
             hosts ask for one lease, any number of times. They choose its owner by Disk
             Paxos.
@@ -225,9 +225,9 @@ fn check_counts_the_states_of_a_world_that_holds() {
             second program on a host; 9 faults of I/O that --verbose lists, such as a read
             that times out.
             The proof is not about a sanlock that you can install.
-            The simulated sanlock 3.8.5 breaks a rule here (ballot broken):
+            The model of sanlock 3.8.5 breaks a rule here (ballot broken):
               leaselab check check-ballots-2 --profile sanlock_3_8_5
-            The simulated sanlock 5.1.1 breaks a rule here (ballot broken):
+            The model of sanlock 5.1.1 breaks a rule here (ballot broken):
               leaselab check check-ballots-2 --profile sanlock_5_1
             check-ballots-2 (hardened): complete: no violation in any of 28868 states
         "#]],
@@ -241,7 +241,7 @@ fn check_explains_a_violation() {
         expect![[r#"
             status 1
             Two ballots chose different owners for lease R1.
-            This is a simulation of a repaired sanlock that only leaselab has (hardened).
+            This is a model check of a repaired sanlock that only leaselab has (hardened).
             At 3:18, version 1 of lease R1 had two winners: host A before it rejoined, and
             host A after that. Two hosts could then own the lease at once.
 
@@ -265,11 +265,15 @@ fn check_explains_a_violation() {
             Again: leaselab check check-ballots-2-crashes --profile hardened --without own_vote
 
             Of leaselab's fixes to sanlock, this search has switched off own_vote.
-            The model checker stateright has found this in a small cluster.
+            The model checker stateright has found this counterexample in 1,633 states,
+            checking I-EX, I-AGREE, I-DUR.
+            Bounds of this counterexample's world. Here, 2 hosts ask for one lease, any
+            number of times. They choose its owner by Disk Paxos. These faults may happen: a
+            host crashes and comes back (any number of times).
             This search has no clock, so only the order of the steps counts.
 
-            What to do. Where a fix is off, the simulated sanlock acts as sanlock 3.8.5
-            does. Search again with all fixes, to see whether they prevent this.
+            What to do. Where a fix is off, the engine acts as sanlock 3.8.5 does. Search
+            again with all fixes, to see whether they prevent this.
             Add `--report FILE` for a page that looks for the cause and a cure.
         "#]],
     );

@@ -3,6 +3,7 @@
 //!
 //! A *reduction* leaves out states without changing the verdict.
 
+use super::allowance::Allowance;
 use crate::manager::{PowerManagement, Unanswered};
 use crate::setup::Host;
 use lease_core::format::LeaseFormat;
@@ -159,6 +160,7 @@ pub struct BallotOptions {
     pub interruptions: Option<u8>,
     /// Whether the space is sampled by random walks, and not searched.
     pub is_walked: bool,
+    pub allowance: Option<Allowance>,
 }
 
 /// An assumption about the disk that a space without time breaks.

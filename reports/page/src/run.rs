@@ -71,6 +71,17 @@ pub struct RunPage<'a> {
 impl RunPage<'_> {
     /// Returns the whole page as HTML.
     pub fn text(&self) -> String {
+        self.text_with_search("")
+    }
+
+    /// Like [`RunPage::text`], with lines about the search that has found this counterexample.
+    #[doc(hidden)]
+    pub fn text_with_search(&self, search: &str) -> String {
+        let lines = search.lines().map(|line| match line.strip_prefix("  ") {
+            Some(row) => html!("<div><code>{}</code></div>", row),
+            None => html!("<p>{}</p>", line),
+        });
+        let search = if search.is_empty() { Html::default() } else { section("The search", lines.collect::<Html>()) };
         let (case, finding) = (self.head.case(), &self.account.finding);
         let timeline = Timeline::new(self.account, Names(&case.setup));
         // A violation has a paragraph of its own about its cause.
@@ -100,6 +111,7 @@ impl RunPage<'_> {
             lead.chain([self.cause_paragraph()]).collect(),
             second_picture,
             cause_and_remedies,
+            search,
             self.events_section(&timeline),
             self.certainty_section(),
             self.reproduction_section(),
@@ -108,11 +120,13 @@ impl RunPage<'_> {
         ];
         // The first line of the page says where the run is from, and which clock its times use.
         let engine = engines::name(&case);
+        let kind =
+            if self.head.scenario.check.is_some() { "Counterexample from a model check" } else { "Simulated run" };
         let origin = match self.head.scenario.incident.as_ref().map(|incident| &incident.day) {
             Some(Some(day)) => format!("Incident of {}, replayed from its logs with {engine}", shown(day)),
             Some(None) => format!("Incident, replayed from its files with {engine}"),
-            None if self.head.mutant.is_some() => format!("Simulated run of {engine} with a deliberate bug"),
-            None => format!("Simulated run of {engine}"),
+            None if self.head.mutant.is_some() => format!("{kind} of {engine} with a deliberate bug"),
+            None => format!("{kind} of {engine}"),
         };
         let clock = match self.account.clock {
             Clock::Run => "Times are minutes:seconds from its start",

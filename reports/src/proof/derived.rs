@@ -1,12 +1,13 @@
 //! What the searches of the worlds that were derived from an ordinary scenario have covered.
 
-use super::Checker;
+use super::{Checker, Proof};
+use crate::account::rule;
 use lease_core::printable::shown;
 use model::history::Property;
 use scenarios::{Scenario, WorldShape};
 use serde::Serialize;
 use std::fmt::Write as _;
-use text::number::grouped;
+use text::number::counted;
 
 /// How much of a world a search has seen.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
@@ -22,39 +23,128 @@ pub enum WorldExtent {
     Violated,
 }
 
+/// How a split brain relates to the one that its file expects.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum Relation {
+    /// It has the cause of the file's witness, or a recorded one.
+    Own,
+    /// The file's random faults draw a split brain with its cause.
+    Drawn,
+    /// The simulator shows no split brain to compare it with.
+    Invariant,
+    /// It has another cause, or nothing shows that it has the same.
+    Other,
+}
+
+impl Relation {
+    pub fn is_expected(self) -> bool {
+        self != Relation::Other
+    }
+}
+
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 #[non_exhaustive]
 pub struct WorldSearch {
     world: String,
+    kind: &'static str,
     pub extent: WorldExtent,
     states: u64,
     checker: Checker,
+    invariants: Vec<&'static str>,
     /// The id of the only rule that was tested. `None`: all of the world's.
     only: Option<&'static str>,
     /// The id of the broken rule.
     pub property: Option<String>,
+    pub within_file: bool,
+    /// `None`: it has found no split brain of an invariant that the file names.
+    pub cause: Option<Relation>,
+    /// Whether all known bugs were fixed but the expected causes.
+    pub has_other_fixes: bool,
+    #[serde(skip)]
+    pub(super) shape: WorldShape,
 }
 
 impl WorldSearch {
     pub fn new(
-        (shape, world): (WorldShape, &Scenario),
+        (shape, world, tick): (WorldShape, &Scenario, u64),
         extent: WorldExtent,
         states: u64,
-        checker: Checker,
+        proof: &Proof,
         only: Option<Property>,
     ) -> WorldSearch {
-        let tick = world.check.as_ref().map_or(1, |check| check.tick);
-        let world = match shape {
+        let [owner, other] = [0, 1].map(|host| shown(&world.hosts[host].label));
+        let mut world = match shape {
+            WorldShape::Calm => "2 hosts keep asking, without any fault".to_owned(),
             WorldShape::Pair(1) => "2 hosts ask once".to_owned(),
             WorldShape::Pair(_) => "2 hosts ask twice".to_owned(),
             WorldShape::Three => "3 hosts ask once, with at most 1 interruption".to_owned(),
-            WorldShape::Takeover(_) => {
-                let [owner, other] = [0, 1].map(|host| shown(&world.hosts[host].label));
-                format!("{other} takes over from {owner}, in ticks of {tick} s")
+            WorldShape::Takeover(_) => format!("{other} takes over from {owner}"),
+            WorldShape::Contender { is_slowest, .. } => {
+                let (shared, rejoins) = world.contender().map_or((false, false), |it| (it.shared, it.rejoins));
+                let more = [
+                    (is_slowest, " at its longest timeouts"),
+                    (shared, ", with sharing"),
+                    (rejoins, ", with a reboot"),
+                ];
+                let more: String = more.iter().filter(|(applies, _)| *applies).map(|(_, words)| *words).collect();
+                format!("{other} joins and waits for {owner}{more}")
             }
+            WorldShape::HostIds(_) => format!("{owner} and {other} join with one host id"),
+            WorldShape::Machines(_) => format!("a VM moves from {owner} to {other} with its lease"),
+            WorldShape::Cluster => "the manager restarts a VM without a lease".to_owned(),
+            WorldShape::Pool => "the pool manager adds and removes leases".to_owned(),
+            WorldShape::Lvm => format!("{} hosts use a volume group", world.hosts.len()),
             _ => format!("{} hosts ask 3 times, on random walks", world.hosts.len()),
         };
-        WorldSearch { world, extent, states, checker, only: only.map(Property::id), property: None }
+        if shape.kind().has_time() {
+            let _ = write!(world, ", in steps of {tick} s");
+        }
+        WorldSearch {
+            world,
+            kind: shape.kind().name(),
+            extent,
+            states,
+            checker: proof.checker,
+            invariants: proof.rules.clone(),
+            only: only.map(Property::id),
+            property: None,
+            within_file: true,
+            cause: None,
+            has_other_fixes: false,
+            shape,
+        }
+    }
+
+    fn line(&self) -> String {
+        let WorldSearch { world, extent, states, checker, only, property, cause, .. } = self;
+        let extent = match extent {
+            WorldExtent::Complete => "complete",
+            WorldExtent::Bounded => "bounded",
+            WorldExtent::Sampled => "sampled",
+            WorldExtent::Violated => property.as_deref().unwrap_or_default(),
+        };
+        let only = only.filter(|_| property.is_none()).map(|rule| format!(", only for {rule}")).unwrap_or_default();
+        let own = if *checker == Checker::Stateright { "" } else { ", by leaselab's own checker" };
+        let other = if *cause == Some(Relation::Other) { ", not the expected one" } else { "" };
+        format!("  {extent:<9} {world} ({}{only}{own}{other})\n", counted(*states, "state"))
+    }
+}
+
+/// A violation that a complete search within the file does not have.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[non_exhaustive]
+pub struct BeyondFile {
+    property: &'static str,
+    needs: Vec<String>,
+    #[serde(skip)]
+    short: &'static str,
+}
+
+impl BeyondFile {
+    pub fn new(property: Property, needs: Vec<String>) -> BeyondFile {
+        BeyondFile { property: property.id(), needs, short: rule(property).short }
     }
 }
 
@@ -62,66 +152,142 @@ impl WorldSearch {
 #[non_exhaustive]
 pub struct Derivation {
     pub searches: Vec<WorldSearch>,
+    /// The index of the search that the verdict is from.
+    pub deciding: usize,
     /// The tables and keys of the file that no world uses.
     pub unused: Vec<String>,
-    /// What the path to the violation has and the file does not allow. `None`: there is no path that the simulator follows.
+    /// The faults, events and settings that could cause a split brain, and that no world has.
+    pub not_searched: Vec<&'static str>,
+    pub misses_all_faults: bool,
+    /// What the path to the violation has and the file does not allow. `None`: there is no path, or that is unknown.
     pub path_needs: Option<Vec<String>>,
-    /// The ids of the rules whose violation the file expects, if no search has found any.
+    pub beyond_file: Option<BeyondFile>,
+    /// The ids of the rules whose violation the file expects, and no search has found.
     pub not_found: Vec<&'static str>,
-    /// Whether a takeover was only sampled, and no search has found two owners.
+    /// The known bugs behind the split brain that the file expects. `None`: they were not needed, or not found.
+    pub expected_causes: Option<Vec<&'static str>>,
+    pub has_race_without_faults: bool,
+    /// Whether a takeover was only sampled, and no search has found a split brain.
     pub has_unproved_timeouts: bool,
     /// The warning about timeouts that are known to allow two owners, if no search has found them.
     pub unsafe_settings: Option<String>,
+    /// The command that repeats these searches.
+    #[serde(skip)]
+    pub command: String,
 }
 
 impl Derivation {
-    /// Returns what a one-line result must add to that of the deciding world.
-    pub fn summary(&self) -> String {
-        let sampled = self.searches.iter().filter(|search| search.extent == WorldExtent::Sampled).count();
-        let mut text = format!("; {sampled} of {} derived worlds only sampled", self.searches.len());
-        if !self.not_found.is_empty() {
-            let _ = write!(text, "; none reaches the expected {}", self.not_found.join(", "));
-        }
-        text
-    }
-
     pub(super) fn table(&self) -> String {
-        let mut text = "stateright has searched small worlds that are derived from the file:\n".to_owned();
-        for WorldSearch { world, extent, states, checker, only, property } in &self.searches {
-            let extent = match extent {
-                WorldExtent::Complete => "complete",
-                WorldExtent::Bounded => "bounded",
-                WorldExtent::Sampled => "sampled",
-                WorldExtent::Violated => property.as_deref().unwrap_or_default(),
-            };
-            let only = only.filter(|_| property.is_none()).map(|rule| format!(", only for {rule}")).unwrap_or_default();
-            let own = if *checker == Checker::Stateright { "" } else { ", by leaselab's own checker" };
-            let _ = writeln!(text, "  {extent:<9} {world} ({} states{only}{own})", grouped(*states));
+        let mut text = String::new();
+        for (title, within_file) in [
+            ("Worlds searched by stateright, within the file's faults:", true),
+            ("With more faults and longer delays than the file allows:", false),
+        ] {
+            let rows: String =
+                self.searches.iter().filter(|it| it.within_file == within_file).map(WorldSearch::line).collect();
+            if !rows.is_empty() {
+                let _ = write!(text, "{title}\n{rows}");
+            }
         }
+        let mut invariants = Vec::new();
+        for id in self.searches.iter().flat_map(|search| &search.invariants) {
+            invariants.extend((!invariants.contains(id)).then_some(*id));
+        }
+        let _ = writeln!(text, "Invariants checked: {}.", invariants.join(", "));
+        text
+    }
+
+    /// Says whether the simulator can draw the counterexample from the file.
+    pub(super) fn path_line(&self) -> String {
         match self.path_needs.as_deref() {
-            Some([]) => text += "This path has no kind of fault and no slower I/O than the file allows.\n",
-            Some(more) => _ = writeln!(text, "This path has more than the file allows: {}.", more.join("; ")),
-            None => {}
+            Some([]) => {
+                "The counterexample has no kind of fault and no slower I/O than the file allows. But it chooses the \
+                         host and moment of each fault and request, so `simulate` may rarely or never draw it.\n"
+                    .to_owned()
+            }
+            Some(more) => format!(
+                "The counterexample needs more than the file allows, so `simulate` cannot draw it: {}.\n",
+                more.join("; ")
+            ),
+            None => String::new(),
+        }
+    }
+
+    /// Returns what a reader must know before the result, one line each.
+    pub fn first_lines(&self) -> String {
+        let (deciding, mut text) = (&self.searches[self.deciding], String::new());
+        if !self.not_searched.is_empty() {
+            let none = if self.misses_all_faults && deciding.property.is_some() {
+                " None of the file's faults was searched."
+            } else {
+                ""
+            };
+            let _ = writeln!(text, "Not searched: {}.{none}", self.not_searched.join(", "));
+        }
+        let causes = self
+            .expected_causes
+            .as_ref()
+            .map(|causes| if causes.is_empty() { "no known bug".to_owned() } else { causes.join(", ") });
+        match (deciding.cause, causes) {
+            (Some(Relation::Own), Some(causes)) => {
+                _ = writeln!(text, "This is the split brain that the file expects (cause: {causes}).")
+            }
+            (Some(Relation::Drawn), _) => {
+                text += "The bugs behind this also give the file a split brain in the simulator.\n"
+            }
+            (Some(Relation::Invariant), _) => {
+                text += "The simulator shows no split brain in this file, so it accepts this one by its invariant.\n"
+            }
+            (Some(Relation::Other), Some(causes)) => {
+                _ = writeln!(text, "This is another split brain than the file expects (cause of that one: {causes}).")
+            }
+            (Some(Relation::Other), None) => {
+                text += "Nothing shows that this is the split brain that the file expects.\n"
+            }
+            _ => {}
+        }
+        if deciding.has_other_fixes {
+            text +=
+                "A second split brain has a shorter counterexample, so this search has fixed all other known bugs.\n";
+        }
+        if !self.not_found.is_empty() {
+            let _ = writeln!(
+                text,
+                "The file expects a violation of {}, which these worlds do not reach.",
+                self.not_found.join(", ")
+            );
+        }
+        if self.has_race_without_faults {
+            let which = if deciding.shape == WorldShape::Calm {
+                "This race"
+            } else {
+                "This release also has a race in its ballots that"
+            };
+            let _ = writeln!(text, "{which} needs no fault, and is independent of the file.");
         }
         text
     }
 
-    /// Returns a line for each thing that the file states and the searches have not tested.
+    /// Returns a line for each further thing that the searches have not tested, or have found beyond the file.
     pub fn warnings(&self) -> String {
-        let mut text = String::new();
+        let (command, mut text) = (&self.command, String::new());
         if !self.unused.is_empty() {
-            let _ = writeln!(text, "Of the file, no world uses: {}.", self.unused.join("; "));
+            let _ = writeln!(text, "No world uses these parts of the file: {}.", self.unused.join("; "));
+        }
+        if let Some(BeyondFile { property, needs, short }) = &self.beyond_file {
+            let needs = needs.join("; ");
+            let _ =
+                writeln!(text, "Warning: {property} ({short}) is violated with more than the file allows: {needs}.");
+            let _ = writeln!(text, "To see that counterexample: {command} --beyond-file");
         }
         if self.has_unproved_timeouts {
             text += "Warning: a takeover was only sampled, so nothing is proved about the file's timeouts.\n";
+            if !command.contains(" --exhaustive") {
+                let _ = writeln!(text, "To search it to its end: {command} --exhaustive");
+            }
         }
         if let Some(warning) = &self.unsafe_settings {
             let _ = writeln!(text, "{warning}");
-        }
-        if !self.not_found.is_empty() {
-            let rules = self.not_found.join(", ");
-            let _ =
-                writeln!(text, "Warning: the file expects a violation of {rules}, which these worlds do not reach.");
         }
         text
     }

@@ -12,13 +12,19 @@ impl Proof {
         format!("Searched by {}{}.\n", self.checker.words(), other.unwrap_or_default())
     }
 
-    /// Says who has found a violation, and how.
-    pub fn finder_line(&self) -> String {
+    /// Says who has found a violation, in how many `states`, and within which bounds.
+    pub fn finder_lines(&self, states: u64) -> String {
+        let bounds = format!("Bounds of this counterexample's world. {}\n", self.cluster);
         if let Some(derived) = &self.derived {
-            return derived.table() + &derived.warnings();
+            return [derived.table(), bounds, derived.path_line(), derived.warnings()].concat();
         }
-        let checker = self.checker_as_subject();
-        format!("{checker} has found this in a small cluster.\n")
+        let (checker, states) = (self.checker_as_subject(), text::number::counted(states, "state"));
+        format!("{checker} has found this counterexample in {states}, checking {}.\n{bounds}", self.rules.join(", "))
+    }
+
+    /// Returns what must follow the headline at once.
+    pub fn first_lines(&self) -> String {
+        self.derived.as_ref().map(super::Derivation::first_lines).unwrap_or_default()
     }
 
     /// Returns the paragraphs about a search without a violation: how it went, what it proves, and what it does not.
@@ -90,13 +96,8 @@ impl Proof {
         }
         let mut text = "The proof is not about a sanlock that you can install.\n".to_owned();
         for release in &self.releases {
-            let _ = writeln!(
-                text,
-                "The simulated sanlock {} {}:\n  {}",
-                release.version,
-                release.result(),
-                release.command
-            );
+            let _ =
+                writeln!(text, "The model of sanlock {} {}:\n  {}", release.version, release.result(), release.command);
         }
         text
     }

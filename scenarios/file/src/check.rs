@@ -13,15 +13,14 @@
 //! [`model::checker`] searches the state space. This module also provides the limits under which the simulator follows
 //! a path that was found.
 
-mod lvm;
 mod read;
 
 use crate::cluster::{HostPlan, LockspacePlan, ResourcePlan};
 use crate::profile::ProfileName;
 use crate::vms::VmPlan;
+use crate::world::{ballots, cluster, lvm, pool, timed};
 use model::Limits;
-use model::checker::plan::{BallotPlan, BrokenDisk, ClusterPlan, Plan, PoolPlan, Starts, TimedPlan};
-use model::manager::{PowerManagement, Unanswered};
+use model::checker::plan::{Plan, PoolPlan, Starts};
 use model::setup::{HostSetup, Setup};
 
 /// A state space to search completely.
@@ -185,37 +184,34 @@ impl CheckPlan {
         let hosts = setup.hosts.iter().map(|host| host.label.as_str()).collect::<Vec<_>>().join(", ");
         let mut words = match &self.plan {
             Plan::Ballots(plan) => {
-                let world = format!("world: ballots; hosts {hosts}; {}", describe_ballot_faults(plan));
+                let world = format!("world: ballots; hosts {hosts}; {}", ballots::line(plan));
                 vec![world, "tick: none, there is no time".to_owned()]
             }
             Plan::HostIds(plan) => {
-                vec![
-                    format!("world: host ids; hosts {hosts}; {}", describe_timed_faults(plan)),
-                    self.describe_tick(setup),
-                ]
+                vec![format!("world: host ids; hosts {hosts}; {}", timed::line(*plan)), self.describe_tick(setup)]
             }
             Plan::Leases(plan) => vec![
-                format!("world: leases with watchdog; hosts {hosts}; {}", describe_timed_faults(plan)),
+                format!("world: leases with watchdog; hosts {hosts}; {}", timed::line(*plan)),
                 self.describe_tick(setup),
             ],
             Plan::Machines(plan) => vec![
                 format!(
                     "world: a VM with its lease and watchdog; hosts {hosts}; {}; writes of the guest take any \
                      time; the memory of a stopped VM moves to another host",
-                    describe_timed_faults(plan)
+                    timed::line(*plan)
                 ),
                 self.describe_tick(setup),
             ],
             Plan::Pool(plan) => vec![
-                format!("world: a pool with ideal leases; hosts {hosts}; {}", describe_pool_faults(*plan)),
+                format!("world: a pool with ideal leases; hosts {hosts}; {}", pool::line(*plan)),
                 "tick: none, everything takes any time".to_owned(),
             ],
             Plan::Lvm(plan) => vec![
-                format!("world: a volume group with ideal leases; hosts {hosts}; {}", lvm::describe(plan)),
+                format!("world: a volume group with ideal leases; hosts {hosts}; {}", lvm::line(*plan)),
                 "tick: none, everything takes any time".to_owned(),
             ],
             Plan::Cluster(plan) => vec![
-                format!("world: a VM without a lease; hosts {hosts}; {}", describe_cluster_faults(plan)),
+                format!("world: a VM without a lease; hosts {hosts}; {}", cluster::line(*plan)),
                 "tick: none, everything takes any time".to_owned(),
             ],
         };
@@ -255,28 +251,6 @@ impl CheckPlan {
     }
 }
 
-/// Checks that a cluster fits the world of a contender. If not, returns what was expected and what was found.
-pub(crate) fn check_contender_cluster(
-    hosts: &[HostPlan],
-    lockspaces: &[LockspacePlan],
-    resources: &[ResourcePlan],
-) -> Result<(), (String, String)> {
-    if hosts.len() != 2 {
-        return Err(("2 hosts in such a world: the owner and the contender".to_owned(), hosts.len().to_string()));
-    }
-    if lockspaces.len() != 1 {
-        return Err(("one lockspace in such a world".to_owned(), lockspaces.len().to_string()));
-    }
-    // With a watchdog, the owner of such a lease would be reset although the world lets it go on for ever.
-    if !lockspaces[0].format.has_timeout() && hosts[0].join_watchdog {
-        return Err(("watchdog = false on the owner of leases without a timeout".to_owned(), "a watchdog".to_owned()));
-    }
-    if resources[0].geometry != lockspaces[0].geometry {
-        return Err(("a resource with the sizes of its lockspace".to_owned(), "other sizes".to_owned()));
-    }
-    Ok(())
-}
-
 /// Returns the profiles under which this kind of state space can be searched.
 const fn profiles_of(plan: &Plan) -> &'static [ProfileName] {
     match plan {
@@ -286,102 +260,4 @@ const fn profiles_of(plan: &Plan) -> &'static [ProfileName] {
         Plan::Cluster(_) => &[ProfileName::WithoutLeases],
         Plan::Ballots(_) | Plan::HostIds(_) | Plan::Leases(_) | Plan::Machines(_) => &ProfileName::ENGINES,
     }
-}
-
-/// Describes in one line the acquires and faults in a state space of ballots.
-fn describe_ballot_faults(plan: &BallotPlan) -> String {
-    // In all counts of the plan, `None` means "without limit".
-    let count = |number: Option<u8>, one: &str, many: &str| match number {
-        None => format!("{many} without limit"),
-        Some(1) => format!("1 {one}"),
-        Some(number) => format!("{number} {many}"),
-    };
-    let acquires = match plan.acquires {
-        None => "acquires without limit".to_owned(),
-        Some(number) => {
-            format!("each host asks {}", if number == 1 { "once".into() } else { format!("{number} times") })
-        }
-    };
-    let late = match plan.late_writes {
-        Some(0) => "no late write".to_owned(),
-        number => {
-            let torn = if plan.torn_blocks { ", blocks also torn" } else { "" };
-            let late = count(number, "late write", "late writes");
-            format!("{late}, one at a time, landing at any later moment or never{torn}")
-        }
-    };
-    let crashes = match plan.crashes {
-        Some(0) => "no crash".to_owned(),
-        number => format!("{}, with rejoins", count(number, "crash", "crashes")),
-    };
-    let broken = match plan.broken {
-        None => "",
-        Some(BrokenDisk::LosesWrites) => "; the disk loses writes that completed",
-        Some(BrokenDisk::GhostsForEver) => "; late writes of a life before land during the next, too",
-        Some(BrokenDisk::ErasedBlocks) => "; somebody erases blocks",
-        Some(BrokenDisk::Initialised) => "; somebody initialises the resource, the leader first",
-    };
-    let errors = format!("; {}, landed or not", count(plan.errors, "failing I/O", "failing I/Os"));
-    let more = [
-        (plan.errors != Some(0), errors.as_str()),
-        (plan.shared, "; clients also share the lease"),
-        (plan.conversions, "; clients convert their holds"),
-        (plan.silent_hosts, "; hosts stop renewing while their clients go on"),
-    ];
-    let more = more.iter().filter(|(applies, _)| *applies).map(|(_, words)| *words).collect::<String>();
-    format!("{acquires}; {crashes}; {late}{more}{broken}")
-}
-
-/// Describes in one line what may happen in the state space of a pool.
-fn describe_pool_faults(plan: PoolPlan) -> String {
-    let starts = match plan.starts {
-        Starts::Never => "",
-        Starts::Guarded => "; a VM starts at any time, unless a task is about to overwrite its lease",
-        Starts::Always => "; a VM starts at any time",
-    };
-    let people = if plan.false_confirmations { "; people say that a host was rebooted, and it was not" } else { "" };
-    format!("the pool manager adds and removes two leases, and ends between any two writes{starts}{people}")
-}
-
-/// Describes in one line what may go wrong in the state space of a cluster without leases.
-fn describe_cluster_faults(plan: &ClusterPlan) -> String {
-    let power_management = match plan.power_management {
-        PowerManagement::None => "no power management",
-        PowerManagement::Honest => "power management switches silent hosts off",
-        PowerManagement::Lies => "power management says that silent hosts are off, and they run",
-    };
-    let unanswered = match plan.unanswered_start {
-        Unanswered::Unknown => "a start without an answer may have succeeded",
-        Unanswered::Failed => "a start without an answer is taken for failed",
-    };
-    // Each phrase, and whether it applies.
-    let words = [
-        (true, "hosts, links and paths fail at any moment, and come back"),
-        (true, power_management),
-        (true, unanswered),
-        (plan.false_confirmations, "people say that a host was rebooted, and it was not"),
-        (plan.old_database, "the manager's database is restored from an old copy"),
-        (plan.migrations, "the VM is moved, and the last answer may be lost"),
-    ];
-    words.into_iter().filter(|(applies, _)| *applies).map(|(_, words)| words).collect::<Vec<_>>().join("; ")
-}
-
-fn describe_timed_faults(plan: &TimedPlan) -> String {
-    let whose = if plan.role { "the first host alone has faults" } else { "every host has faults" };
-    let mut words = vec![whose, "crashes and rejoins without limit"];
-    let faults = [
-        (plan.jitter, "clocks advance in any order within a tick"),
-        (plan.slow_io, "joins and renewals take any time"),
-        (plan.stalls, "daemons and wdmd stall for any time"),
-        (plan.daemon_kills, "daemons are killed"),
-        (plan.late_renewals, "renewal writes land late"),
-        (plan.pauses_with_clock, "hosts stand still together with their clocks"),
-        (plan.late_for_ever, "writes of an earlier life land at any later time"),
-    ];
-    words.extend(faults.iter().filter(|(on, _)| *on).map(|(_, words)| *words));
-    let mut words = words.join("; ");
-    if plan.lost_ticks > 0 {
-        words += &format!("; a clock loses up to {} ticks", plan.lost_ticks);
-    }
-    words
 }

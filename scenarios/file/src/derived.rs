@@ -2,243 +2,226 @@
 //!
 //! Each world is a scenario with `[check]`, made as a text. So the trace of a path needs nothing else. The worlds have
 //! the file's first lease, some of its hosts and its faults. A fault of an event counts like a random one.
+//!
+//! The worlds check each other's assumptions. Ballots assume that a host knows who is alive, which a contender checks
+//! against an owner that stops in time, which a takeover checks. The worlds of LVM and of a pool assume correct leases.
 
+mod allowed;
 mod asked;
+mod coverage;
 mod lines;
+mod settings;
+mod tables;
+pub mod ticks;
 
-use crate::cluster::HostPlan;
-use crate::faults::Fault;
-use crate::origin::with_text;
+use crate::faults::{Fault, Trigger};
 use crate::profile::ProfileName;
-use crate::scenario::Scenario;
-use crate::strays::LANDS;
-use crate::world::faults::{Counterpart, counterpart, io_timeout_of, lockspace_of};
+use crate::scenario::{Command, Scenario};
+use crate::world::WorldKind;
+use crate::world::faults::lockspace_of;
 use asked::Asked;
-use lease_core::format::{Geometry, LeaseFormat};
-use toml::{Table, Value, toml};
+use lease_core::format::LeaseFormat;
+use model::checker::allowance::Allowance;
+use model::history::Property;
+use std::collections::BTreeSet;
+use toml::Table;
 
 /// The most hosts that a world has.
 const HOSTS_MAX: usize = 3;
-/// The keys of a host that a world with time takes as they are. The first two count in every world.
-const COPIED_KEYS: [&str; 4] = ["profile", "release", "device", "use_watchdog"];
+const FEW_FAULTS: usize = 4;
 
-/// What a derived world is about.
+/// What a derived world is about. Of a pair of hosts, the first is the owner.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum WorldShape {
+    /// Ballots of two hosts without any fault. A violation there is independent of the file.
+    Calm,
     /// Ballots of two hosts that ask so many times each.
     Pair(u8),
-    /// Renewals, the watchdog and a takeover. The first of these two hosts has the faults.
-    Takeover([usize; 2]),
     /// Ballots of three hosts that ask once each, with one interruption.
     Three,
     /// Random walks of up to three hosts that ask three times each.
     Walks,
+    /// Whether the owner stops in time.
+    Takeover([usize; 2]),
+    /// Whether the other host waits long enough.
+    Contender {
+        pair: [usize; 2],
+
+        /// Whether the owner has the upper ends of its ranges of timeouts.
+        is_slowest: bool,
+        /// Whether it has the file's sharing and reboots. To stay small, it then has slow reads only in acquires.
+        is_varied: bool,
+    },
+    HostIds([usize; 2]),
+    Machines([usize; 2]),
+    Cluster,
+    Pool,
+    Lvm,
 }
 
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct DerivedWorlds {
-    /// With growing bounds.
-    pub worlds: Vec<(WorldShape, Scenario)>,
-    /// The tables and keys of the file that no world uses.
-    pub unused: Vec<String>,
-    /// The faults of the file's tables and events.
-    pub faults: Vec<Fault>,
-    /// How long a read and a write can take in a run of the file, in microseconds.
-    pub slowest_io: [u64; 2],
-}
-
-impl DerivedWorlds {
-    /// Derives the worlds of a scenario without `[check]`, with the faults that strike this profile.
-    ///
-    /// # Errors
-    ///
-    /// What was expected and what was found, if no two hosts can ask for a lease.
-    pub fn of(scenario: &Scenario, profile: ProfileName) -> Result<DerivedWorlds, String> {
-        if scenario.hosts.len() < 2 {
-            return Err("expected two or more hosts for model checking, found one".to_owned());
+impl WorldShape {
+    pub const fn kind(self) -> WorldKind {
+        match self {
+            WorldShape::Calm | WorldShape::Pair(_) | WorldShape::Three | WorldShape::Walks => WorldKind::Ballots,
+            WorldShape::Takeover(_) => WorldKind::Leases,
+            WorldShape::Contender { .. } => WorldKind::Contender,
+            WorldShape::HostIds(_) => WorldKind::HostIds,
+            WorldShape::Machines(_) => WorldKind::Machines,
+            WorldShape::Cluster => WorldKind::Cluster,
+            WorldShape::Pool => WorldKind::Pool,
+            WorldShape::Lvm => WorldKind::Lvm,
         }
-        let source = Source { scenario, file: scenario.table()?, asked: Asked::of(scenario, profile) };
-        let three = (scenario.hosts.len() >= HOSTS_MAX).then_some(WorldShape::Three);
-        let shapes = [
-            &[WorldShape::Pair(1)][..],
-            &source.takeovers(),
-            &[WorldShape::Pair(2)],
-            three.as_slice(),
-            &[WorldShape::Walks],
-        ]
-        .concat();
-        let worlds =
-            shapes.into_iter().map(|shape| Ok((shape, source.world(shape)?))).collect::<Result<Vec<_>, String>>()?;
-        let unused = lines::unused(&source, &worlds);
-        let faults = source.asked.faults.iter().map(|fault| fault.stated).collect();
-        Ok(DerivedWorlds { worlds, unused, faults, slowest_io: source.asked.slowest_io })
     }
 }
 
-struct Source<'a> {
+/// A scenario without `[check]`, with the faults that strike one profile.
+#[non_exhaustive]
+pub struct DerivedWorlds<'a> {
+    pub allowance: Allowance,
     scenario: &'a Scenario,
+    profile: ProfileName,
     file: Table,
     asked: Asked,
 }
 
-fn greatest_common_divisor(one: u64, other: u64) -> u64 {
-    if other == 0 { one } else { greatest_common_divisor(other, one % other) }
-}
-
-fn sizes(geometry: Geometry) -> Table {
-    let (sector, align) = (geometry.sector().to_string(), format!("{}M", geometry.align() >> 20));
-    toml! { sector = sector  align = align }
-}
-
-/// Whether leases expire. Otherwise only a dead mark leads to a takeover, and no world has that.
-fn has_takeover(scenario: &Scenario) -> bool {
-    scenario.lockspaces[lockspace_of(scenario)].format.has_timeout()
-}
-
-impl Source<'_> {
-    /// Returns all that a takeover takes from a pair of hosts, but for their labels.
-    fn settings(&self, pair: [usize; 2]) -> (u64, [Table; 2]) {
-        let shape = WorldShape::Takeover(pair);
-        let mut hosts = pair.map(|host| self.host(host, shape));
-        hosts.iter_mut().for_each(|host| _ = host.remove("label"));
-        (self.tick(shape), hosts)
+impl<'a> DerivedWorlds<'a> {
+    /// # Errors
+    ///
+    /// What was expected and what was found, if no two hosts can compete.
+    pub fn of(scenario: &'a Scenario, profile: ProfileName) -> Result<DerivedWorlds<'a>, String> {
+        if scenario.hosts.len() < 2 {
+            return Err("expected two or more hosts for model checking, found one".to_owned());
+        }
+        if profile == ProfileName::WithoutLeases && scenario.vms.is_empty() {
+            return Err(format!("expected a [[vm]] for {profile}, found none"));
+        }
+        let asked = Asked::of(scenario, profile);
+        let allowance = allowed::allowance(scenario, &asked);
+        Ok(DerivedWorlds { allowance, scenario, profile, file: scenario.table()?, asked })
     }
 
-    /// Returns a takeover for each ordered pair of hosts, but only one for pairs with equal settings.
-    fn takeovers(&self) -> Vec<WorldShape> {
-        if !has_takeover(self.scenario) {
-            return Vec::new();
+    /// Returns the worlds that the file calls for. Those in which its faults matter most come first.
+    /// `only` is the one invariant that the user asks about.
+    pub fn shapes(&self, only: Option<Property>) -> Vec<WorldShape> {
+        let scenario = self.scenario;
+        let on_top = [
+            (scenario.pool.is_some(), WorldShape::Pool),
+            (self.has_unleased_vm(), WorldShape::Cluster),
+            (!scenario.lvm.is_empty(), WorldShape::Lvm),
+        ];
+        let on_top = on_top.into_iter().filter(|(is_wanted, _)| *is_wanted).map(|(_, shape)| shape);
+        let is_about_leases = only.is_some_and(|it| !matches!(it, Property::OneCopy | Property::Image));
+        if self.profile == ProfileName::WithoutLeases || !(self.uses_leases() || is_about_leases) {
+            return on_top.collect();
         }
-        // A third host with the same settings gives no new pair.
-        let mut hosts = Vec::new();
-        for host in 0..self.scenario.hosts.len() {
-            let settings = self.settings([host; 2]);
-            if hosts.iter().filter(|(_, other)| *other == settings).count() < 2 {
-                hosts.push((host, settings));
-            }
+        let calm = (self.profile.is_sanlock() && !self.format().is_caw()).then_some(WorldShape::Calm);
+        let mut middle = [vec![WorldShape::Pair(1), WorldShape::Pair(2)], self.shapes_with_time()];
+        // A fault that comes at a time of its own seldom meets a ballot. With many kinds of fault, ballots are the
+        // most expensive worlds.
+        let strikes_ballots = |it: &asked::AskedFault| {
+            it.stated.trigger() == Trigger::Io && it.stand_in(WorldKind::Ballots).is_some_and(|it| it != Fault::SlowIo)
+        };
+        if !(1..=FEW_FAULTS).contains(&self.asked.faults.iter().filter(|it| strikes_ballots(it)).count()) {
+            middle.reverse();
         }
-        let (mut shapes, mut seen) = (Vec::new(), Vec::new());
-        for pair in hosts.iter().flat_map(|(owner, _)| hosts.iter().map(|(other, _)| [*owner, *other])) {
-            let settings = self.settings(pair);
-            if pair[0] != pair[1] && !seen.contains(&settings) {
-                seen.push(settings);
-                shapes.push(WorldShape::Takeover(pair));
-            }
+        let three = (scenario.hosts.len() >= HOSTS_MAX).then_some(WorldShape::Three);
+        calm.into_iter().chain(on_top).chain(middle.concat()).chain(three).chain([WorldShape::Walks]).collect()
+    }
+
+    /// Whether anything in the file asks for a lease.
+    pub fn uses_leases(&self) -> bool {
+        let scenario = self.scenario;
+        let has_only_vms = !scenario.vms.is_empty()
+            && scenario.pool.is_none()
+            && scenario.lvm.is_empty()
+            && !asked::has_event(scenario, |it| matches!(it, Command::Spawn(_)));
+        self.profile != ProfileName::WithoutLeases
+            && !(has_only_vms && scenario.vms.iter().all(|vm| vm.lease.is_none()))
+    }
+
+    fn shapes_with_time(&self) -> Vec<WorldShape> {
+        let (clashing, pairs): (Vec<_>, Vec<_>) = self.pairs().into_iter().partition(|pair| self.share_id(*pair));
+        let has_timeout = self.format().has_timeout();
+        let contenders = |pair: [usize; 2]| {
+            // That world has no watchdog for leases without a timeout.
+            let count =
+                if has_timeout || !self.is_watched(pair[0]) { 1 + usize::from(self.has_range(pair[0])) } else { 0 };
+            let varies = self.asked.shared || self.asked.conversions || self.most(Fault::PowerLoss) > 0;
+            let variants = [true, false].into_iter().skip(usize::from(!varies));
+            variants.flat_map(move |is_varied| {
+                [false, true].into_iter().take(count).map(move |is_slowest| WorldShape::Contender {
+                    pair,
+                    is_slowest,
+                    is_varied,
+                })
+            })
+        };
+        let mut shapes: Vec<_> = clashing.iter().copied().flat_map(contenders).collect();
+        shapes
+            .extend(clashing.iter().filter(|pair| has_timeout && pair[0] < pair[1]).copied().map(WorldShape::HostIds));
+        let owners = if pairs.is_empty() { &clashing } else { &pairs };
+        shapes.extend(owners.iter().filter(|_| has_timeout).copied().map(WorldShape::Takeover));
+        shapes.extend(pairs.iter().copied().flat_map(contenders));
+        if has_timeout && self.scenario.vms.iter().any(|vm| vm.lease.is_some()) {
+            shapes.push(WorldShape::Machines(owners[0]));
         }
         shapes
     }
 
-    /// Makes a world with all faults, and then again with those that it can use.
-    fn world(&self, shape: WorldShape) -> Result<Scenario, String> {
-        let with_faults = |is_wanted: &dyn Fn(Fault) -> bool| {
-            let mut table = self.cluster(shape);
-            table.insert("faults".to_owned(), self.faults(is_wanted).into());
-            let text = format!("# A world that leaselab has derived from a scenario.\n{table}");
-            with_text(self.scenario, &text).map_err(|error| error.what)
-        };
-        let all = with_faults(&|fault| {
-            !fault.is_about_vms() && !fault.is_about_lvm() && (self.scenario.beyond || !fault.beyond())
-        })?;
-        with_faults(&|fault| all.faults.get(fault).is_some() && counterpart(&all, fault) != Counterpart::Never)
+    /// Returns the ordered pairs of hosts, but only one of those with equal settings.
+    fn pairs(&self) -> Vec<[usize; 2]> {
+        let hosts = &self.scenario.hosts;
+        let settings: Vec<_> = (0..hosts.len()).map(|host| [false, true].map(|end| self.settings(host, end))).collect();
+        let classes: Vec<_> = settings.iter().map(|own| settings.iter().position(|other| other == own)).collect();
+        let mut seen = BTreeSet::new();
+        let all = (0..hosts.len()).flat_map(|owner| (0..hosts.len()).map(move |other| [owner, other]));
+        all.filter(|&pair @ [owner, other]| {
+            let is_clone = self.share_id(pair).then(|| hosts[owner].host_name == hosts[other].host_name);
+            owner != other && seen.insert((classes[owner], classes[other], is_clone))
+        })
+        .collect()
     }
 
-    fn faults(&self, is_wanted: &dyn Fn(Fault) -> bool) -> Table {
-        let mut faults = Table::new();
-        for fault in self.asked.faults.iter().map(|fault| fault.searched).filter(|fault| is_wanted(*fault)) {
-            let lands = LANDS[1..].iter().find(|(_, ending)| fault == Fault::LateWrite && *ending == self.asked.stray);
-            let table = match lands {
-                Some(&(word, _)) => toml! { lands = word },
-                // The usual duration could reach a short timeout.
-                None if fault == Fault::SlowIo => toml! { lasts = "1ms" },
-                None => Table::new(),
-            };
-            faults.insert(fault.id().to_owned(), table.into());
-        }
-        faults
+    fn share_id(&self, pair: [usize; 2]) -> bool {
+        self.share_id_in(pair, lockspace_of(self.scenario))
     }
 
-    /// Returns the times of a host that a tick must divide, each with its key.
-    fn times(&self, host: &HostPlan) -> [(&'static str, u64); 3] {
-        let watchdog = host.watchdog.map_or(60, |range| range.low);
-        [
-            ("io_timeout", io_timeout_of(self.scenario, host)),
-            ("watchdog", watchdog),
-            ("test_interval", host.test_interval),
-        ]
+    fn share_id_in(&self, pair: [usize; 2], index: usize) -> bool {
+        let [one, other] = pair.map(|host| {
+            let host = &self.scenario.hosts[host];
+            let own = host.ids.iter().find(|(lockspace, _)| usize::from(*lockspace) == index);
+            own.map_or(host.host_id, |(_, id)| *id)
+        });
+        one == other
     }
 
-    /// Returns the longest tick with which the hosts of a world keep their times. A watchdog needs two ticks.
-    fn tick(&self, shape: WorldShape) -> u64 {
-        let WorldShape::Takeover(hosts) = shape else { return 1 };
-        let times = hosts.iter().map(|host| self.times(&self.scenario.hosts[*host]));
-        let tick = times.clone().flatten().map(|(_, seconds)| seconds).fold(60, greatest_common_divisor);
-        if times.into_iter().all(|[_, (_, watchdog), _]| watchdog > tick) { tick } else { 1 }
+    fn has_range(&self, host: usize) -> bool {
+        self.settings(host, false) != self.settings(host, true)
     }
 
-    fn host(&self, index: usize, shape: WorldShape) -> Table {
-        let host = &self.scenario.hosts[index];
-        let tick = self.tick(shape);
-        let copied = if let WorldShape::Takeover(_) = shape { &COPIED_KEYS[..] } else { &COPIED_KEYS[..2] };
-        let mut table = Table::from_iter([("label".to_owned(), host.label.as_str().into())]);
-        for (key, seconds) in self.times(host).into_iter().chain([("kill_grace", host.kill_grace)]) {
-            table.insert(key.to_owned(), ((seconds / tick) as i64).into());
-        }
-        if !host.join_watchdog {
-            table.insert("watchdog".to_owned(), false.into());
-        }
-        for key in copied {
-            let own = self.file.get("host").and_then(|hosts| hosts.get(index)?.get(key));
-            table.extend(
-                own.or_else(|| self.file.get("cluster")?.get(key)).map(|value| ((*key).to_owned(), value.clone())),
-            );
-        }
-        table
+    fn is_watched(&self, host: usize) -> bool {
+        self.scenario.hosts[host].join_watchdog
+            && self.scenario.lvm.groups.first().is_none_or(|group| group.has_watchdog)
     }
 
-    fn check(&self, shape: WorldShape) -> Table {
-        let Asked { shared, conversions, .. } = self.asked;
-        let mut table = match shape {
-            WorldShape::Takeover(_) => {
-                let tick = self.tick(shape) as i64;
-                return toml! { world = "leases"  role = true  tick = tick };
-            }
-            WorldShape::Pair(acquires) => toml! { acquires = acquires },
-            WorldShape::Three => toml! { acquires = 1  interruptions = 1 },
-            WorldShape::Walks => toml! { acquires = 3  walks = true  states = 200_000  residue = true },
-        };
-        table.extend(toml! { world = "ballots"  shared = shared  conversions = conversions });
-        table
+    fn has_unleased_vm(&self) -> bool {
+        self.profile == ProfileName::WithoutLeases || self.scenario.vms.iter().any(|vm| vm.lease.is_none())
     }
 
-    /// Returns all tables of a world but its faults.
-    fn cluster(&self, shape: WorldShape) -> Table {
-        let scenario = self.scenario;
-        let hosts: Vec<usize> = match shape {
-            WorldShape::Takeover(pair) => pair.to_vec(),
-            WorldShape::Pair(_) => vec![0, 1],
-            WorldShape::Three | WorldShape::Walks => (0..scenario.hosts.len().min(HOSTS_MAX)).collect(),
-        };
-        let (space, lease) = (&scenario.lockspaces[lockspace_of(scenario)], scenario.resources[0].name.as_str());
-        let (name, num_hosts, beyond) = (space.name.as_str(), hosts.len() as i64, scenario.beyond);
-        let mut lockspace = toml! { name = name };
-        if let LeaseFormat::Sanlock5 { caw, timeout } = space.format {
-            let leases = if caw { "caw" } else { "classic" };
-            lockspace.extend(toml! { format = "sanlock-5"  leases = leases  timeout = timeout });
-        }
-        let watchdog = (self.times(&scenario.hosts[hosts[0]])[1].1 / self.tick(shape)) as i64;
-        let tables: [(&str, Value); 7] = [
-            // A host with `watchdog = false` has the timeout of the cluster.
-            ("cluster", toml! { watchdog = watchdog }.into()),
-            ("host", hosts.into_iter().map(|index| self.host(index, shape)).collect::<Vec<_>>().into()),
-            ("disk", sizes(scenario.geometry).into()),
-            ("lockspace", vec![lockspace].into()),
-            ("resource", vec![toml! { name = lease  num_hosts = num_hosts }].into()),
-            ("check", self.check(shape).into()),
-            ("expect", toml! { beyond = beyond }.into()),
-        ];
-        let behaviours = self.file.get("behaviours").map(|table| ("behaviours", table.clone()));
-        tables.into_iter().chain(behaviours).map(|(key, value)| (key.to_owned(), value)).collect()
+    fn format(&self) -> LeaseFormat {
+        self.scenario.formats_under(self.profile).nth(lockspace_of(self.scenario)).expect("a lease has its lockspace")
+    }
+
+    /// Returns how long a read and a write can take in a run of the file, in microseconds.
+    pub fn slowest_io(&self) -> [u64; 2] {
+        self.asked.slowest_io
+    }
+
+    /// Returns how often a fault can happen in a run of the file.
+    pub fn most(&self, fault: Fault) -> u32 {
+        let each = self.asked.faults.iter().filter(|it| it.stated == fault);
+        let count = each.map(|it| if it.event.is_some() { 1 } else { u32::MAX }).fold(0, u32::saturating_add);
+        count.min(asked::limit(self.scenario, fault))
     }
 }

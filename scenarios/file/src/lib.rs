@@ -54,4 +54,4 @@ pub(crate) mod typography;
 pub mod unused;
 pub mod variants;
 pub mod vms;
-mod world;
+pub mod world;

@@ -47,7 +47,7 @@ mod requests;
 mod script;
 
 use crate::behaviours::Behaviours;
-use crate::check::{CheckPlan, check_contender_cluster};
+use crate::check::CheckPlan;
 use crate::cluster::HostPlan;
 use crate::extras::{Extras, Provenance};
 use crate::faults::{Fault, FaultWish, Mix, PerFault, Trigger, current_name};
@@ -62,6 +62,7 @@ use crate::records::RecordPlan;
 use crate::scenario::{Expected, RunPlan, Scenario, Style, Workload, needs_sanlock_5, possible_profiles};
 use crate::site::SiteTable;
 use crate::vms;
+use crate::world::contender;
 use crate::{language, released, typography};
 use cast::{Cast, Plans};
 use lease_core::format::XleasesIndex;
@@ -281,7 +282,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         check
             .check_cluster(&hosts, &lockspaces, &resources, &vms)
             .and_then(|()| {
-                extras.contender.map_or(Ok(()), |_| check_contender_cluster(&hosts, &lockspaces, &resources))
+                extras.contender.map_or(Ok(()), |_| contender::check_cluster(&hosts, &lockspaces, &resources))
             })
             .map_err(|(expected, found)| reader.error(*at, "[check]", expected, found))?;
         let sanlock_5_1 = expect.sanlock_5_1.as_ref().unwrap_or(&expect.sanlock);

@@ -19,6 +19,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 /// After so many split brains without a proved cause, they get the long search.
 const UNEXPLAINED_MAX: usize = 6;
+/// How many seeds show whether a fault beyond the fault model causes a split brain by itself.
+const SEEDS_BEYOND: u64 = 20;
 
 #[derive(Clone, Copy)]
 pub struct SplitBrainSearch<'a> {
@@ -51,6 +53,19 @@ impl<'a> SplitBrainSearch<'a> {
                 Some((seed, violation.property))
             });
         found.into_iter().flatten().next()
+    }
+
+    /// Returns the known bugs that provably act in the split brain of a seed. Empty: it remains with all fixes. `None`:
+    /// the seed has none, or its cause was not found.
+    pub fn cause_in(self, scenario: &Scenario, seed: u64) -> Option<Vec<&'static str>> {
+        let found = self.first(scenario, [seed].into_iter())?;
+        let repaired = with_fixes(scenario, &Behaviours::names().collect::<Vec<_>>());
+        // With the fixes, the same split brain may need another seed.
+        let others = 0..if scenario.beyond { SEEDS_BEYOND } else { 0 };
+        if self.first(&repaired, [seed].into_iter().chain(others)).is_some() {
+            return Some(Vec::new());
+        }
+        self.bugs_behind(scenario, found, Effort::usual(self.go_on))
     }
 
     /// Adds to the `known` bugs until none of the `seeds` has a split brain with their fixes. The `spare` seeds

@@ -6,12 +6,11 @@
 use crate::arguments::Detail;
 use crate::described;
 use crate::harness::check::FileSubject;
-use crate::harness::check::search::{Answer, Counterexample, PathForm};
+use crate::harness::check::counterexample::{Counterexample, PathForm};
+use crate::harness::check::search::Answer;
 use crate::harness::check::stuck::StuckStates;
 use crate::invocation::Invocation;
-use model::checker::plan::Plan;
 use model::checker::search::{Order, Stop};
-use model::history::Property;
 use reports::account::Account;
 use reports::outcome;
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
@@ -44,10 +43,11 @@ pub(super) fn brief_text(
 fn proof_text(answer: &Answer, subject: &FileSubject<'_>, detail: Detail) -> String {
     let judged = &answer.judged;
     let mut text = format!("{}.\n", outcome::headline_about(judged, subject.only));
-    if let Some(sentence) = outcome::never_happened(judged) {
+    if let Some(sentence) = outcome::never_happened(judged).filter(|it| !answer.proof.first_lines().contains(it)) {
         let _ = writeln!(text, "{sentence}");
     }
-    text += &outcome::engine_line(subject.profile, None);
+    text += &outcome::checked_line(subject.profile);
+    text += &answer.proof.first_lines();
     text += &changes_text(subject);
     text += &answer.proof.lines(detail.verbose);
     if let Some(stuck) = &answer.stuck {
@@ -91,9 +91,7 @@ fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
         }
         (Some(Stop::States), _) => "To search further, raise or remove `states` under [check] in the scenario file.",
         (Some(_), _) => "To search further, run it again with more time: no --budget, or a longer one.",
-        (None, CampaignVerdict::Holds) if answer.proof.derived.is_some() => {
-            "Also run `leaselab simulate`, which uses the whole file."
-        }
+        (None, _) if answer.proof.derived.is_some() => "Also run `leaselab simulate`, which uses the whole file.",
         (None, CampaignVerdict::Holds) if judged.standing == Expectation::Expected => {
             if !answer.proof.releases.is_empty() || answer.stuck.is_some() || judged.not_exercised.is_empty() {
                 return None;
@@ -115,19 +113,20 @@ fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
 fn violation_text(answer: &Answer, subject: &FileSubject<'_>, invocation: &Invocation, again: &str) -> String {
     let judged = &answer.judged;
     let account = answer.trace().and_then(|trace| Account::of_run(trace, &|| true).ok());
-    let mut text = described::failure(judged, subject.profile, account.as_ref(), again) + "\n";
+    let first_lines = outcome::checked_line(subject.profile) + &answer.proof.first_lines();
+    let mut text = described::failure_with(judged, &first_lines, account.as_ref(), again) + "\n";
     text += &changes_text(subject);
     if let Some(found) = &answer.found {
-        text += &answer.proof.finder_line();
+        text += &answer.proof.finder_lines(answer.states());
         if let PathForm::Trace(trace) = &found.form {
-            text += meaning_of_times(&trace.scenario);
+            text += &meaning_of_times(&trace.scenario);
         } else {
             // The simulator cannot follow the path, so there is no account, and the steps take its place.
             let _ = writeln!(text, "{}", judged.why);
             write_path(&mut text, found);
         }
     }
-    let _ = write!(text, "\nWhat to do. {}", advice_about_violation(judged, subject, invocation, account.as_ref()));
+    let _ = write!(text, "\nWhat to do. {}", advice_about_violation(answer, subject, invocation, account.as_ref()));
     if answer.trace().is_some() {
         text += "Add `--report FILE` for a page that looks for the cause and a cure.\n";
     }
@@ -135,20 +134,23 @@ fn violation_text(answer: &Answer, subject: &FileSubject<'_>, invocation: &Invoc
 }
 
 /// Says why the steps to a violation can all have the same time.
-fn meaning_of_times(world: &Scenario) -> &'static str {
-    let has_clock = world
-        .check
-        .as_ref()
-        .is_some_and(|check| matches!(check.plan, Plan::HostIds(_) | Plan::Leases(_) | Plan::Machines(_)));
-    if has_clock {
-        "In this search, many actions take no time, so steps can have the same time.\n"
-    } else {
-        "This search has no clock, so only the order of the steps counts.\n"
+fn meaning_of_times(world: &Scenario) -> String {
+    match world.world_kind().zip(world.check.as_ref()) {
+        Some((kind, check)) if kind.is_scaled() && check.tick > 1 => {
+            format!(
+                "Each second of these steps stands for {} s of a real cluster, and many actions take no time.\n",
+                check.tick
+            )
+        }
+        Some((kind, _)) if kind.has_time() => {
+            "In this search, many actions take no time, so steps can have the same time.\n".to_owned()
+        }
+        _ => "This search has no clock, so only the order of the steps counts.\n".to_owned(),
     }
 }
 
 fn advice_about_violation(
-    judged: &CheckResult,
+    answer: &Answer,
     subject: &FileSubject<'_>,
     invocation: &Invocation,
     account: Option<&Account>,
@@ -158,14 +160,16 @@ fn advice_about_violation(
     let with_all_fixes = format!("leaselab check {} --profile hardened", invocation.words(scenario));
     let advice = if mutant.is_some() {
         "Nothing needs doing if the deliberate bug has caused this. Search without it to see."
-    } else if judged.property.as_deref().and_then(Property::from_id).is_none() {
+    } else if answer.property().is_none() {
         "This is a bug of leaselab. Please report it, with the command after \"Again:\"."
     } else if breaks_assumption || scenario.beyond && (scenario.check.is_some() || !profile.is_sanlock()) {
         "This scenario has a fault that sanlock is not built to survive. Make sure that it cannot happen on your hosts."
-    } else if profile == ProfileName::WithoutLeases {
+    } else if profile == ProfileName::WithoutLeases
+        || answer.trace().is_some_and(|it| it.profile == ProfileName::WithoutLeases)
+    {
         "This cluster runs without leases, which are meant to prevent this. Use them on your hosts."
     } else if profile == ProfileName::Hardened && !scenario.behaviours.without.is_empty() {
-        "Where a fix is off, the simulated sanlock acts as sanlock 3.8.5 does. Search again with all fixes, to see \
+        "Where a fix is off, the engine acts as sanlock 3.8.5 does. Search again with all fixes, to see \
          whether they prevent this."
     } else if profile == ProfileName::Hardened
         && scenario.hosts.iter().any(|host| host.profile.is_some_and(ProfileName::is_sanlock))

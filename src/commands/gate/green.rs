@@ -25,7 +25,11 @@ pub(super) fn text(findings: &Findings<'_>, depth: Depth, seconds: u64, is_verbo
     let _ = writeln!(text, "The test has passed: leaselab saw {found}{}.", work_done(checked));
     text += &accepted_violations(checked);
     if let [one] = &checked[..] {
-        text += &outcome::engine_line(one.profile, None);
+        text += &if one.answer.is_some() {
+            outcome::checked_line(one.profile)
+        } else {
+            outcome::engine_line(one.profile, None)
+        };
     }
     text += &report::allowed_harm(checked);
     text += &stale::replaced(checked);

@@ -1,191 +1,201 @@
-//! Searches the worlds that are derived from an ordinary scenario, and makes one answer of them.
+//! Searches the worlds that are derived from an ordinary scenario: first within what the file allows, and then beyond.
 //!
-//! The first question is whether two hosts can own the lease. So after a lesser violation the searches go on, for that
-//! rule alone. All bounds are numbers of states, and one thread searches, so the answer is the same on each machine.
+//! The first question is a split brain. So after a lesser violation the searches go on, for split brains alone. All
+//! bounds are numbers of states, and one thread searches, so the result is the same on each machine.
 
-use super::past_expected::search_past_expected;
-use super::path_needs;
-use super::search::{Answer, CheckerChoice, STATERIGHT_MEMORY, SearchOptions, Subject, search};
-use super::spaces::watched;
+mod cause;
+mod path_needs;
+mod verdict;
+mod world;
+
+use super::FileSubject;
+use super::search::{Answer, SearchOptions};
 use crate::harness::supervisor::Supervisor;
 use crate::misuse::Misuse;
-use lease_core::mutants::Mutant;
-use model::checker::plan::Plan;
-use model::checker::search::{Order, Stop};
+use cause::ExpectedCauses;
+use model::checker::search::Stop;
 use model::history::Property;
-use reports::proof::{Derivation, WorldExtent, WorldSearch};
-use reports::results::Expectation;
-use reports::scope::Skipped;
-use scenarios::{CheckPlan, DerivedWorlds, ProfileName, Scenario, WorldShape};
+use reports::proof::{Relation, WorldSearch};
+use scenarios::acceptance::Acceptance;
+use scenarios::{Behaviours, DerivedWorlds, ProfileName, WorldKind, WorldShape};
+use world::World;
 
-/// A scenario with or without `[check]`, and the choices that a [`Subject`] has.
-#[derive(Clone, Copy)]
-pub(crate) struct FileSubject<'a> {
-    pub(crate) scenario: &'a Scenario,
-    pub(crate) profile: ProfileName,
-    pub(crate) mutant: Option<Mutant>,
-    pub(crate) only: Option<Property>,
-    /// The names of the reductions that are switched off.
-    pub(crate) reductions: &'a [String],
+/// The most states of a search beyond the file, where that is not the question. Those of a contender cost far more.
+const STATES_BEYOND: u64 = 300_000;
+const CONTENDER_STATES_BEYOND: u64 = 20_000;
+
+/// A search that has ended, and how its violation relates to the file.
+struct Outcome {
+    shape: WorldShape,
+    is_within_file: bool,
+    answer: Answer,
+    row: WorldSearch,
+    /// What the counterexample needs beyond the file.
+    needs: Vec<String>,
+    /// Whether the file is known to exclude the violation, which is then only a warning.
+    is_excluded: bool,
 }
 
-/// Returns the most states of a search. With these, all searches of a file stay within 1 GiB.
-fn states_max(shape: WorldShape) -> u64 {
-    match shape {
-        WorldShape::Takeover(_) => 300_000,
-        WorldShape::Three => 1_500_000,
-        _ => 2_000_000,
-    }
-}
-
-fn worlds_of(scenario: &Scenario, profile: ProfileName) -> Result<DerivedWorlds, Misuse> {
-    DerivedWorlds::of(scenario, profile).map_err(|what| Misuse::new(format_args!("{}: {what}", scenario.file)))
-}
-
-impl<'a> FileSubject<'a> {
-    pub(crate) fn new(scenario: &'a Scenario, profile: ProfileName) -> FileSubject<'a> {
-        FileSubject { scenario, profile, mutant: None, only: None, reductions: &[] }
+impl Outcome {
+    fn is_violated(&self) -> bool {
+        self.answer.judged.property.is_some()
     }
 
-    /// Returns the reason if the file has no world, and none can be derived.
-    pub(crate) fn without_worlds(&self) -> Option<Skipped> {
-        let has_contest = self.scenario.hosts.len() > 1 && self.profile != ProfileName::WithoutLeases;
-        (self.scenario.check.is_none() && !has_contest)
-            .then(|| Skipped::new(self.scenario, self.profile, "no two hosts ask for a lease".to_owned()))
+    /// Whether it has a split brain or a failed assertion.
+    fn is_grave(&self) -> bool {
+        self.is_violated() && self.answer.property().is_none_or(|property| property.rule().is_split_brain)
     }
 
-    /// Searches the file's own world, or else the derived ones.
-    pub(crate) fn search(&self, options: &SearchOptions, supervisor: &dyn Supervisor) -> Result<Answer, Misuse> {
-        match self.scenario.check {
-            Some(_) => {
-                search_past_expected(&self.in_world(self.scenario, &self.plan_of(self.scenario)?), options, supervisor)
-            }
-            None => search_derived(self, options, supervisor),
-        }
+    fn is_cut_off(&self) -> bool {
+        !self.is_violated() && matches!(self.answer.stopped, Some(Stop::Interrupted | Stop::Memory))
     }
 
-    /// Returns the one world for work that takes only one: the file's own, or that of two hosts which ask twice.
-    pub(crate) fn main_world(&self) -> Result<(Scenario, CheckPlan), Misuse> {
-        let mut world = self.scenario.clone();
-        if world.check.is_none() {
-            let mut worlds = worlds_of(&world, self.profile)?.worlds.into_iter();
-            world = worlds.find(|(shape, _)| *shape == WorldShape::Pair(2)).expect("each file has it").1;
-            world.profile = self.scenario.profile;
-        }
-        self.plan_of(&world).map(|plan| (world, plan))
-    }
-
-    fn plan_of(&self, world: &Scenario) -> Result<CheckPlan, Misuse> {
-        world.check.as_ref().expect("it is a world").without_reductions(self.reductions).map_err(Misuse::new)
-    }
-
-    pub(crate) fn in_world<'w>(&self, scenario: &'w Scenario, plan: &'w CheckPlan) -> Subject<'w> {
-        Subject { scenario, plan, profile: self.profile, mutant: self.mutant, only: self.only }
+    /// Whether no further world could give a better answer.
+    fn is_final(&self) -> bool {
+        let fits = self.needs.is_empty() && self.answer.trace().is_some() || !self.is_within_file && !self.is_excluded;
+        self.is_cut_off() || self.is_grave() && fits && self.row.cause != Some(Relation::Other)
     }
 }
 
-/// Returns the answer that decides: about two owners, or else about the first violation, an interrupted search, or the
-/// largest complete world of ballots. Its proof lists all searches.
-fn search_derived(
+struct Searches<'a> {
+    file: &'a FileSubject<'a>,
+    derived: DerivedWorlds<'a>,
+    shapes: Vec<WorldShape>,
+    options: &'a SearchOptions,
+    supervisor: &'a dyn Supervisor,
+    acceptance: Acceptance,
+    expected_causes: ExpectedCauses,
+    outcomes: Vec<Outcome>,
+    /// The worlds that lack the wanted invariant.
+    skipped: Vec<WorldShape>,
+}
+
+/// Returns the answer of the search that decides. Its proof lists all searches.
+pub(super) fn search(
     file: &FileSubject<'_>,
     options: &SearchOptions,
     supervisor: &dyn Supervisor,
 ) -> Result<Answer, Misuse> {
-    let FileSubject { scenario, profile, mut only, .. } = *file;
-    let derived = worlds_of(scenario, profile)?;
-    let (mut all, mut deciding) = (Derivation::default(), None::<Answer>);
-    let mut has_sampled_takeover = false;
-    let mut worlds = derived.worlds.iter().peekable();
-    while let Some((shape, world)) = worlds.peek().copied() {
-        let mut plan = file.plan_of(world)?;
-        plan.states.get_or_insert(states_max(*shape));
-        if let Plan::Ballots(ballots) = &mut plan.plan {
-            ballots.residue |= only == Some(Property::Residue);
-        }
-        let subject = Subject { only, ..file.in_world(world, &plan) };
-        // If no world has the rule, the last search says so.
-        if let Some(rule) = only
-            && !watched(&subject)?.contains(&rule)
-            && (deciding.is_some() || worlds.len() > 1)
-        {
-            worlds.next();
-            continue;
-        }
-        let options = options_of(*shape, file, options);
-        let mut answer = search(&subject, &options, supervisor)?;
-        // With short ticks, no lease expires within the nearest states.
-        if matches!(shape, WorldShape::Takeover(_)) && answer.stopped == Some(Stop::States) && answer.found.is_none() {
-            let deep = SearchOptions { order: Order::DepthFirst, checker: CheckerChoice::Own, ..options.clone() };
-            answer = search(&subject, &deep, supervisor)?;
-        }
-        let row = row_of(&answer, (*shape, world), only);
-        has_sampled_takeover |= matches!(shape, WorldShape::Takeover(_)) && row.extent == WorldExtent::Sampled;
-        all.searches.push(row);
-        let goes_on = answer.has_lesser_violation() && only.is_none();
-        let is_last = !goes_on
-            && (answer.judged.property.is_some() || matches!(answer.stopped, Some(Stop::Interrupted | Stop::Memory)));
-        let decides = match &deciding {
-            None => true,
-            // An expected violation must hide neither an unexpected one, nor that a search was cut off.
-            Some(earlier) if earlier.judged.property.is_some() => {
-                let is_new = answer.judged.property.is_some() && answer.judged.standing != Expectation::Expected;
-                // Two winners of a ballot are only the step before two owners.
-                let is_its_effect = earlier.judged.property.as_deref() == Some(Property::Agreement.id())
-                    && answer.judged.property.is_some();
-                is_last && (is_new || is_its_effect || earlier.judged.standing == Expectation::Expected)
+    let (derived, acceptance) = (file.derived()?, Acceptance::of(file.scenario, file.profile).strictly());
+    let (shapes, (expected_causes, outcomes, skipped)) = (derived.shapes(file.only), Default::default());
+    let mut searches =
+        Searches { file, derived, shapes, options, supervisor, acceptance, expected_causes, outcomes, skipped };
+    searches.pass(true)?;
+    if !searches.outcomes.iter().any(|it| it.is_grave() || it.is_cut_off()) {
+        searches.pass(false)?;
+    }
+    searches.verdict()
+}
+
+impl Searches<'_> {
+    fn pass(&mut self, is_within_file: bool) -> Result<(), Misuse> {
+        for shape in self.shapes.clone() {
+            if self.is_needed(shape, is_within_file) {
+                self.search_world(shape, is_within_file)?;
+                if self.outcomes.iter().any(Outcome::is_final) {
+                    break;
+                }
             }
-            Some(_) => is_last || goes_on || matches!(shape, WorldShape::Pair(_)) && answer.stopped.is_none(),
-        };
-        if decides {
-            deciding = Some(answer);
         }
-        match (is_last, goes_on) {
-            (true, _) => break,
-            (_, true) => only = Some(Property::Exclusion),
-            _ => _ = worlds.next(),
+        Ok(())
+    }
+
+    /// Whether each violation counts, because the engine is under test and not the file. No engine guards a VM without a
+    /// lease.
+    fn counts_beyond(&self, shape: WorldShape) -> bool {
+        let FileSubject { scenario, profile, mutant, counts_beyond, .. } = *self.file;
+        let is_changed = mutant.is_some() || scenario.behaviours != Behaviours::default();
+        let tests_engine = profile == ProfileName::Hardened || profile.is_sanlock() && is_changed;
+        counts_beyond || tests_engine && shape != WorldShape::Cluster
+    }
+
+    /// Whether each search of this world within the file has ended by itself.
+    fn is_finished(&self, shape: WorldShape) -> bool {
+        let of_world = self.outcomes.iter().filter(|it| it.is_within_file && it.shape == shape);
+        of_world.filter(|it| !it.is_violated()).all(|it| it.answer.is_complete())
+    }
+
+    fn is_needed(&self, shape: WorldShape, is_within_file: bool) -> bool {
+        let is_large = matches!(shape, WorldShape::Three | WorldShape::Walks);
+        if shape == WorldShape::Calm {
+            return is_within_file && self.file.only.is_none_or(|only| only == Property::Agreement);
         }
+        if is_within_file {
+            // These would only show that split brain again.
+            return !(is_large
+                && self.outcomes.iter().any(|it| it.is_grave() && it.shape.kind() == WorldKind::Ballots));
+        }
+        // One warning is enough, but a world that has not finished may still turn the verdict.
+        let only_warns = !self.counts_beyond(shape) && (is_large || self.is_finished(shape));
+        let has_warning = self.outcomes.iter().any(|it| it.is_excluded && it.is_grave());
+        !(matches!(shape, WorldShape::Lvm | WorldShape::Pair(1))
+            || self.is_taken_whole(shape)
+            || only_warns && (is_large || has_warning))
     }
-    let mut answer = deciding.expect("a world was searched");
-    all.path_needs = answer.trace().map(|trace| path_needs::beyond_file(trace, &derived));
-    if answer.judged.property.is_none() {
-        let was_sought = |rule: &Property| answer.stopped.is_none() && only.is_none_or(|only| only == *rule);
-        let expected = scenario.expected(profile).witnesses().iter().map(|witness| witness.property);
-        all.not_found = expected.filter(was_sought).map(Property::id).collect();
-        answer.judged.why += &all.summary();
-    }
-    if !answer.has_two_owners() {
-        all.has_unproved_timeouts = has_sampled_takeover;
-        all.unsafe_settings = reports::tested::unsafe_settings(scenario, profile);
-    }
-    all.unused = derived.unused;
-    // Those sentences are about the derived text, which the user has not written.
-    answer.proof.without_effect.clear();
-    answer.proof.derived = Some(all);
-    Ok(answer)
-}
 
-fn options_of(shape: WorldShape, file: &FileSubject<'_>, given: &SearchOptions) -> SearchOptions {
-    let fits = given.max_bytes >= STATERIGHT_MEMORY || given.checker == CheckerChoice::Stateright;
-    SearchOptions {
-        threads: 1,
-        order: Order::BreadthFirst,
-        nearest_first: false,
-        checker: if fits { CheckerChoice::Stateright } else { CheckerChoice::Own },
-        stuck: given.stuck && matches!(shape, WorldShape::Pair(_)),
-        accepted: file.scenario.expected(file.profile).clone(),
-        ..given.clone()
+    /// Whether a world is searched only once, with all its faults. Those of ballots are hardly larger for it.
+    fn is_taken_whole(&self, shape: WorldShape) -> bool {
+        shape.kind() == WorldKind::Ballots && shape != WorldShape::Calm && self.counts_beyond(shape)
     }
-}
 
-fn row_of(answer: &Answer, world: (WorldShape, &Scenario), only: Option<Property>) -> WorldSearch {
-    let searched = answer.judged.searched.as_ref().expect("it is a search");
-    let extent = match (&answer.judged.property, searched.complete) {
-        (Some(_), _) => WorldExtent::Violated,
-        (None, true) if world.0 == WorldShape::Three => WorldExtent::Bounded,
-        (None, true) => WorldExtent::Complete,
-        (None, false) => WorldExtent::Sampled,
-    };
-    let mut row = WorldSearch::new(world, extent, searched.unique_states, answer.proof.checker, only);
-    row.property.clone_from(&answer.judged.property);
-    row
+    fn search_world(&mut self, shape: WorldShape, is_within_file: bool) -> Result<(), Misuse> {
+        let scenario = self.derived.world(shape).map_err(|what| self.file.misuse(&what))?.into();
+        let is_aside = !is_within_file && !self.counts_beyond(shape);
+        let states = is_aside.then_some(if shape.kind() == WorldKind::Contender {
+            CONTENDER_STATES_BEYOND
+        } else {
+            STATES_BEYOND
+        });
+        let mut world = World { shape, scenario, is_within_file, only: self.file.only, states };
+        let watched = self.watched(&world)?;
+        if let Some(only) = world.only {
+            // If no world has the invariant, the last search says so.
+            if watched.contains(&only) || self.outcomes.is_empty() && self.shapes.last() == Some(&shape) {
+                return self.add(&world).map(drop);
+            }
+            self.skipped.push(shape);
+            return Ok(());
+        }
+        let mut split_brains: Vec<Property> = watched.iter().copied().filter(|it| it.rule().is_split_brain).collect();
+        split_brains.sort_by_key(|property| !self.acceptance.names(*property));
+        let has_lesser = self.outcomes.iter().any(|it| {
+            it.shape.kind() == shape.kind() && it.shape != WorldShape::Calm && it.is_violated() && !it.is_excluded
+        });
+        // A calm world is endless behind its violation.
+        if shape == WorldShape::Calm {
+            split_brains.clear();
+        }
+        if !has_lesser {
+            let first = self.add(&world)?;
+            let (property, is_grave) = (first.answer.property(), first.is_grave());
+            let Some(property) = property else { return Ok(()) };
+            // A nearer split brain of another invariant must not take the place of the expected one.
+            split_brains.retain(|other| !is_grave || !self.acceptance.names(property) && self.acceptance.names(*other));
+        }
+        for property in split_brains {
+            world.only = Some(property);
+            let further = self.add(&world)?;
+            if further.is_grave() || further.is_cut_off() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn add(&mut self, world: &World) -> Result<&Outcome, Misuse> {
+        let World { shape, is_within_file, .. } = *world;
+        let (mut answer, mut row) = self.search(world)?;
+        let mut needs = path_needs::beyond_file(&answer, &self.derived);
+        let is_excluded = !is_within_file
+            && !needs.is_empty()
+            && answer.property().is_some()
+            && !self.counts_beyond(shape)
+            && self.is_finished(shape);
+        if !is_excluded && answer.property().is_some_and(|it| it.rule().is_split_brain && self.acceptance.names(it)) {
+            (answer, row) = self.with_cause(world, (answer, row))?;
+            needs = path_needs::beyond_file(&answer, &self.derived);
+        }
+        self.outcomes.push(Outcome { shape, is_within_file, answer, row, needs, is_excluded });
+        Ok(&self.outcomes[self.outcomes.len() - 1])
+    }
 }

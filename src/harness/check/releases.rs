@@ -24,6 +24,9 @@ pub(crate) fn not_proved(
     let FileSubject { scenario, only, .. } = *subject;
     let option = only.map(|property| format!(" --property {property}")).unwrap_or_default();
     let mut releases = Vec::new();
+    if scenario.check.is_none() && !subject.derived()?.uses_leases() {
+        return Ok(releases);
+    }
     for profile in [ProfileName::Sanlock385, ProfileName::Sanlock51] {
         let command = format!("leaselab check {} --profile {profile}{option}", invocation.words(scenario));
         let is_stated = scenario.check.is_some()

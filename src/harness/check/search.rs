@@ -4,6 +4,7 @@
 //! To *follow* a path is to repeat it in the simulator, which gives an ordinary trace. Both stateright and
 //! leaselab's own checker can search each space.
 
+use super::counterexample::{self, Counterexample, PathForm, counterexample};
 use super::memory;
 use super::spaces::{AnySpace, with_space};
 use super::stuck::StuckStates;
@@ -11,18 +12,18 @@ use crate::harness::stopwatch::Stopwatch;
 use crate::harness::supervisor::{Supervisor, Update};
 use crate::misuse::Misuse;
 use lease_core::mutants::Mutant;
+use model::checker::allowance::Allowance;
 use model::checker::contender::Contender;
 use model::checker::faults::PlannedFault;
 use model::checker::plan::Plan;
 use model::checker::search::{OnProgress, Options, Order, Outcome, Path, Progress, Stop};
-use model::checker::{Finding, FollowError, Searched as Whole, Space, stateright};
+use model::checker::{Finding, Searched as Whole, Space, stateright};
 use model::history::Property;
-use reports::proof::{Checker, Proof, describe_cluster};
+use reports::proof::{Checker, Proof};
 use reports::results::{CheckResult, Expectation};
 use reports::searched::{Owners, Search, SearchExtent, Searched};
-use reports::story::Story;
 use scenarios::origin::is_own;
-use scenarios::{Case, CheckPlan, Claim, Expected, Followed, Gaps, ProfileName, Ruling, Scenario, Trace, follow_to};
+use scenarios::{Case, CheckPlan, Claim, Expected, Gaps, ProfileName, Ruling, Scenario, Trace};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -62,6 +63,11 @@ impl Subject<'_> {
     fn expected_states(&self, options: &SearchOptions) -> Option<u64> {
         let is_unchanged = options.as_written && self.mutant.is_none();
         self.plan.unique(self.profile).filter(|_| is_unchanged)
+    }
+
+    /// Converts an allowance from seconds to the unit of this world's clocks.
+    pub(super) fn scaled(&self, allowance: Allowance) -> Allowance {
+        if self.scenario.contender().is_some() { allowance } else { allowance.in_ticks(self.plan.tick) }
     }
 
     fn may_fit_stateright(&self) -> bool {
@@ -107,6 +113,12 @@ pub(crate) struct SearchOptions {
     pub(crate) repeated_states: u64,
     /// The violations that count as expected, although a search without any is expected, too.
     pub(crate) accepted: Expected,
+    /// What the file allows from which the world was derived, in seconds.
+    pub(crate) allowance: Option<Allowance>,
+    /// Whether the search keeps to the allowance. Otherwise it only names what a counterexample needs beyond it.
+    pub(crate) is_confined: bool,
+    /// The same world with a tick of one second, in which a counterexample is shown.
+    pub(crate) in_seconds: Option<Arc<Scenario>>,
 }
 
 impl SearchOptions {
@@ -126,6 +138,9 @@ impl SearchOptions {
             as_written: true,
             repeated_states: 0,
             accepted: Expected::Holds,
+            allowance: None,
+            is_confined: false,
+            in_seconds: None,
         }
     }
 
@@ -139,6 +154,10 @@ impl SearchOptions {
         }
     }
 
+    pub(super) fn confinement(&self) -> Option<Allowance> {
+        self.allowance.filter(|_| self.is_confined)
+    }
+
     /// Whether `Fitting` begins with stateright. Only our own search keeps to a small limit of memory, and says how far
     /// a stopped search is complete.
     fn tries_stateright(&self, subject: &Subject<'_>) -> bool {
@@ -148,7 +167,7 @@ impl SearchOptions {
     }
 
     /// Whether the search must end, because the user has interrupted it or its budget is spent.
-    fn is_over(&self, supervisor: &dyn Supervisor) -> bool {
+    pub(super) fn is_over(&self, supervisor: &dyn Supervisor) -> bool {
         !supervisor.may_begin() || self.budget.is_some_and(|(watch, budget)| watch.elapsed() >= budget)
     }
 }
@@ -179,7 +198,7 @@ pub(crate) struct Answer {
 impl Answer {
     /// Whether the search has ended at a violation behind which two owners may hide.
     pub(crate) fn has_lesser_violation(&self) -> bool {
-        self.judged.property.as_deref().and_then(Property::from_id).is_some_and(|broken| broken != Property::Exclusion)
+        self.property().is_some_and(|broken| broken != Property::Exclusion)
     }
 
     /// Returns the warnings about a user's world.
@@ -215,6 +234,18 @@ impl Answer {
         )
     }
 
+    pub(crate) fn property(&self) -> Option<Property> {
+        self.judged.property.as_deref().and_then(Property::from_id)
+    }
+
+    pub(crate) fn states(&self) -> u64 {
+        self.judged.searched.as_ref().map_or(0, |searched| searched.unique_states)
+    }
+
+    pub(super) fn is_complete(&self) -> bool {
+        self.ruling == Ruling::Holds
+    }
+
     pub(crate) fn has_two_owners(&self) -> bool {
         self.judged.property.as_deref() == Some(Property::Exclusion.id())
     }
@@ -229,31 +260,13 @@ impl Answer {
     }
 }
 
-/// The path to a violation.
-pub(crate) struct Counterexample {
-    /// The number of steps in the state space.
-    pub(crate) steps: usize,
-    /// Whether no shorter path exists.
-    pub(crate) shortest: bool,
-    pub(crate) form: PathForm,
-}
-
-/// The forms in which a path can be presented.
-pub(crate) enum PathForm {
-    /// As an ordinary trace.
-    Trace(Box<Trace>),
-    /// Step by step in words, because the simulator cannot follow the path: each step, the last state, and the
-    /// simulator's reason.
-    Words { steps: Vec<String>, end: String, why: FollowError },
-}
-
 /// Searches a state space, and judges the result.
 pub(crate) fn search(
     subject: &Subject<'_>,
     search_options: &SearchOptions,
     supervisor: &dyn Supervisor,
 ) -> Result<Answer, Misuse> {
-    with_space(subject, |space, case| match space {
+    with_space(subject, search_options.confinement(), |space, case| match space {
         AnySpace::Ballots(space) if subject.scenario.ballot_options().is_walked => {
             let options = SearchOptions {
                 checker: CheckerChoice::Stateright,
@@ -261,7 +274,7 @@ pub(crate) fn search(
                 threads: 1,
                 ..search_options.clone()
             };
-            let mut answer = search_space(space, stateright::walk_ballots, subject, case, &options, supervisor);
+            let mut answer = search_space(space, by(stateright::walk_ballots), subject, case, &options, supervisor);
             answer
                 .proof
                 .untested
@@ -269,23 +282,45 @@ pub(crate) fn search(
             answer
         }
         AnySpace::Ballots(space) => {
-            search_space(space, stateright::run_ballots, subject, case, search_options, supervisor)
+            search_space(space, by(stateright::run_ballots), subject, case, search_options, supervisor)
         }
-        AnySpace::Timed(space) => search_space(space, stateright::run_timed, subject, case, search_options, supervisor),
+        AnySpace::Timed(space) => {
+            let methods = Methods { in_seconds: counterexample::in_seconds, ..by(stateright::run_timed) };
+            search_space(space, methods, subject, case, search_options, supervisor)
+        }
         AnySpace::Contender(space) => {
-            let answer = search_space(space, stateright::run_contender, subject, case, search_options, supervisor);
+            let answer = search_space(space, by(stateright::run_contender), subject, case, search_options, supervisor);
             let Some(plan) = subject.scenario.contender().filter(|_| answer.uses_erased_value) else { return answer };
             let whole = Contender::forgetting_nothing(&Arc::new(case.setup.clone()), plan).watching(subject.only);
-            search_space(Arc::new(whole), stateright::run_contender, subject, case, search_options, supervisor)
+            search_space(
+                Arc::new(whole.within(search_options.confinement())),
+                by(stateright::run_contender),
+                subject,
+                case,
+                search_options,
+                supervisor,
+            )
         }
-        AnySpace::Cluster(space) => search_space(space, stateright::run, subject, case, search_options, supervisor),
-        AnySpace::Pool(space) => search_space(space, stateright::run, subject, case, search_options, supervisor),
-        AnySpace::Lvm(space) => search_space(space, stateright::run, subject, case, search_options, supervisor),
+        AnySpace::Cluster(space) => search_space(space, by(stateright::run), subject, case, search_options, supervisor),
+        AnySpace::Pool(space) => search_space(space, by(stateright::run), subject, case, search_options, supervisor),
+        AnySpace::Lvm(space) => search_space(space, by(stateright::run), subject, case, search_options, supervisor),
     })
 }
 
 /// stateright's search of one kind of space.
 type UnderStateright<S> = fn(Arc<S>, &Options, Arc<AtomicBool>) -> Outcome<S>;
+
+type InSeconds<S> = fn(&S, &Path<S>, &Subject<'_>, &SearchOptions) -> Option<Counterexample>;
+
+/// What differs between the kinds of space.
+struct Methods<S: Space> {
+    under_stateright: UnderStateright<S>,
+    in_seconds: InSeconds<S>,
+}
+
+fn by<S: Space>(under_stateright: UnderStateright<S>) -> Methods<S> {
+    Methods { under_stateright, in_seconds: |_, _, _, _| None }
+}
 
 /// How the states of a space were visited, and what was found.
 struct Visit<S: Space> {
@@ -368,7 +403,7 @@ fn visit<S: Whole>(
 /// violation, counts the stuck states if the user has asked for that.
 fn search_space<S: Whole>(
     space: Arc<S>,
-    under_stateright: UnderStateright<S>,
+    Methods { under_stateright, in_seconds }: Methods<S>,
     subject: &Subject<'_>,
     case: &Case<'_>,
     search_options: &SearchOptions,
@@ -395,7 +430,16 @@ fn search_space<S: Whole>(
         .then(|| StuckStates::count(&*space, &visited.options, search_options, supervisor, &subject.title()));
 
     // Follow the path to the violation in the simulator.
-    let found = first_path(&*space, outcome).map(|path| counterexample(&*space, &path, case, visited.is_shortest));
+    let found = first_path(&*space, outcome).map(|path| {
+        in_seconds(&space, &path, subject, search_options).unwrap_or_else(|| {
+            let allowance = search_options.allowance.filter(|_| outcome.broken.is_none());
+            let needs = allowance.map(|allowance| counterexample::needs(&*space, &path, &subject.scaled(allowance)));
+            Counterexample {
+                needs: needs.unwrap_or_default(),
+                ..counterexample(&*space, &path, case, visited.is_shortest)
+            }
+        })
+    });
     // The scenario says whether the simulator can follow the path to its expected violation.
     let must_be_followed = expects_violation && plan.followed && mutant.is_none();
     let breach = match own_failure(&visited, found.as_ref(), must_be_followed) {
@@ -434,7 +478,8 @@ fn search_space<S: Whole>(
     });
     let second = second.filter(|second| second.stopped != Some(Stop::Interrupted));
     let contradiction = second.as_ref().and_then(|second| difference(second, outcome.unique));
-    let gaps = Gaps::of(scenario, None);
+    // The user has not written the text of a derived world.
+    let gaps = if search_options.allowance.is_some() { Gaps::default() } else { Gaps::of(scenario, None) };
     let (mut judged, ruling) = search.judge_with(&gaps, complete_up_to_steps, contradiction.as_deref());
     if let Some(searched) = &mut judged.searched {
         searched.expected_states = subject.expected_states(search_options);
@@ -447,6 +492,9 @@ fn search_space<S: Whole>(
         judged.digest = Some(trace.digest);
     }
     let mut proof = proof_of(&*space, &judged, visited.checker, subject, case);
+    if search_options.is_confined {
+        proof.cluster += " Only faults that the file allows were tried.";
+    }
     proof.has_few_orders = scenario.ballot_options().interruptions.is_some();
     if proof.has_few_orders && ruling == Ruling::Holds {
         judged.why += ", within the bound on interruptions";
@@ -554,7 +602,7 @@ fn proof_of<S: Whole>(
 ) -> Proof {
     let rules = subject.only.as_ref().map_or(space.watched(), std::slice::from_ref);
     let mut proof = Proof::new(judged, checker, rules);
-    proof.cluster = describe_cluster(subject.scenario, subject.plan, &case.setup);
+    proof.cluster = subject.scenario.world_sentences(subject.plan, &case.setup);
     if is_own(subject.scenario) {
         proof.without_effect = subject.scenario.without_effect();
     }
@@ -667,39 +715,6 @@ fn describe_violation<S: Space>(
     Some((property.to_owned(), format!("{}{steps}", what.trim_end_matches('.'))))
 }
 
-/// Follows the path to a violation in the simulator. Returns it as a trace, or as steps in words if the simulator
-/// cannot follow it.
-fn counterexample<S: Whole>(space: &S, path: &Path<S>, case: &Case<'_>, shortest: bool) -> Counterexample {
-    let mut story = Story::new(&case.setup);
-    let Followed { path: taken, walked } = follow_to(space, path, case, &mut story);
-    // The simulator may have followed another path to the same violation, which may be longer.
-    let shortest = shortest && taken.actions.len() == path.actions.len();
-    let (path, steps) = (&taken, taken.actions.len());
-    let form = match walked {
-        Ok((replayed, mut trace)) => {
-            trace.story = story.lines(&replayed.verdict);
-            PathForm::Trace(Box::new(trace))
-        }
-        Err(why) => {
-            let (steps, end) = path_in_words(space, path);
-            PathForm::Words { steps, end, why }
-        }
-    };
-    Counterexample { steps, shortest, form }
-}
-
-/// Walks a path in the state space. Returns the description of each step, and that of the last state.
-pub(crate) fn path_in_words<S: Space>(space: &S, path: &Path<S>) -> (Vec<String>, String) {
-    let mut state = path.start;
-    let mut steps = Vec::with_capacity(path.actions.len());
-    for action in &path.actions {
-        steps.push(space.describe_action(&state, *action));
-        let Some(next) = space.next(&state, *action) else { break };
-        state = next;
-    }
-    (steps, space.describe_state(&state))
-}
-
 /// Formats a number of bytes in the largest unit in which it is a whole number.
 fn bytes_text(bytes: u64) -> String {
     for (unit, name) in [(1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB")] {
@@ -726,7 +741,7 @@ mod tests {
         };
         let stop = AtomicBool::new(false);
         let compared =
-            with_space(&Subject { scenario, plan, profile, mutant: None, only: None }, |space, _| match space {
+            with_space(&Subject { scenario, plan, profile, mutant: None, only: None }, None, |space, _| match space {
                 AnySpace::Ballots(space) => difference(&space.explore(&options, &|_| (), &stop), states),
                 AnySpace::Timed(space) => difference(&space.explore(&options, &|_| (), &stop), states),
                 _ => panic!("{name}: expected a world of ballots or with time"),

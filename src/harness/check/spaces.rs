@@ -2,6 +2,7 @@
 
 use super::search::Subject;
 use crate::misuse::Misuse;
+use model::checker::allowance::Allowance;
 use model::checker::ballots::Ballots;
 use model::checker::cluster::Cluster;
 use model::checker::contender::Contender;
@@ -11,7 +12,7 @@ use model::checker::pool::Pool;
 use model::checker::timed::Timed;
 use model::checker::{Space, stateright};
 use model::history::Property;
-use scenarios::{Case, ProfileName, all_quietly};
+use scenarios::{Case, ProfileName, WorldKind, all_quietly};
 use std::convert::Infallible;
 use std::io;
 use std::net::SocketAddr;
@@ -20,7 +21,7 @@ use std::sync::Arc;
 /// Serves stateright's Explorer, a web page to browse a state space. Returns only if it fails: the outer error is a bad
 /// scenario, the inner error a bad address.
 pub(crate) fn serve(subject: &Subject<'_>, address: SocketAddr) -> Result<io::Result<Infallible>, Misuse> {
-    with_space(subject, |space, _| match space {
+    with_space(subject, None, |space, _| match space {
         AnySpace::Ballots(space) => stateright::serve(space, address),
         AnySpace::Timed(space) => stateright::serve(space, address),
         AnySpace::Contender(space) => stateright::serve(space, address),
@@ -48,7 +49,11 @@ pub(super) enum AnySpace {
 
 /// Builds the state space of a subject, and calls `work` with the space and the case (the cluster that the scenario
 /// describes). Fails if the scenario does not allow this profile or is invalid.
-pub(super) fn with_space<R>(subject: &Subject<'_>, work: impl FnOnce(AnySpace, &Case<'_>) -> R) -> Result<R, Misuse> {
+pub(super) fn with_space<R>(
+    subject: &Subject<'_>,
+    allowance: Option<Allowance>,
+    work: impl FnOnce(AnySpace, &Case<'_>) -> R,
+) -> Result<R, Misuse> {
     let Subject { scenario, plan, profile, mutant, only } = subject;
     // A scenario with a state space contains no ranges, so the seed does not matter.
     let case = Case { wanted: *only, ..Case::new(scenario, *profile, 0).with(*mutant) };
@@ -58,10 +63,13 @@ pub(super) fn with_space<R>(subject: &Subject<'_>, work: impl FnOnce(AnySpace, &
         return Err(bad(format!("expected --profile {possible} for this world, found {profile}")));
     }
     case.setup.check(&case.limits).map_err(bad)?;
-    let is_timed = matches!(plan.plan, Plan::HostIds(_) | Plan::Leases(_) | Plan::Machines(_));
     let of_disk = case.setup.disks[0].sector_size;
-    let of_area = case.setup.lockspaces.first().map_or(of_disk, |lockspace| lockspace.geometry.sector());
-    if is_timed && scenario.contender().is_none() && of_area != of_disk {
+    let lockspace = case.setup.lockspaces.first().map(|lockspace| lockspace.geometry);
+    let lease =
+        case.setup.resources.first().filter(|_| !matches!(plan.plan, Plan::HostIds(_))).map(|lease| lease.geometry);
+    if scenario.world_kind().is_some_and(WorldKind::is_scaled)
+        && let Some(of_area) = lockspace.iter().chain(&lease).map(|it| it.sector()).find(|it| *it != of_disk)
+    {
         return Err(bad(format!("expected the disk's sector ({of_disk}) in a world with time, found {of_area}")));
     }
     // These worlds take a silent owner for dead, and would report that it goes on.
@@ -74,22 +82,31 @@ pub(super) fn with_space<R>(subject: &Subject<'_>, work: impl FnOnce(AnySpace, &
         ));
     }
     let setup = Arc::new(case.setup.clone());
+    let allowance = allowance.map(|allowance| subject.scaled(allowance));
+    let mut of_ballots = scenario.ballot_options();
+    of_ballots.allowance = allowance;
     // A panic of the engine is a finding of the search, so it is not printed.
     all_quietly(|| {
-        let timed = |space: Timed| AnySpace::Timed(Arc::new(space.watching(*only)));
+        let timed = |space: Timed| AnySpace::Timed(Arc::new(space.watching(*only).within(allowance)));
         let space = match (scenario.contender(), plan.plan) {
-            (Some(plan), _) => AnySpace::Contender(Arc::new(Contender::new(&setup, plan).watching(*only))),
+            (Some(plan), _) => {
+                AnySpace::Contender(Arc::new(Contender::new(&setup, plan).watching(*only).within(allowance)))
+            }
             (_, Plan::Ballots(plan)) => AnySpace::Ballots(Arc::new(
-                Ballots::with_options(setup, plan, scenario.ballot_options()).map_err(bad)?.watching(*only),
+                Ballots::with_options(setup, plan, of_ballots).map_err(bad)?.watching(*only),
             )),
             (_, Plan::HostIds(plan)) => timed(Timed::host_ids(setup, plan)),
             (_, Plan::Leases(plan)) => timed(Timed::leases(setup, plan)),
             (_, Plan::Machines(plan)) => timed(Timed::machines(setup, plan, scenario.behaviours.libvirt(*profile))),
-            (_, Plan::Pool(plan)) => AnySpace::Pool(Arc::new(Pool::new(setup, plan).map_err(bad)?.watching(*only))),
+            (_, Plan::Pool(plan)) => {
+                AnySpace::Pool(Arc::new(Pool::new(setup, plan).map_err(bad)?.within(allowance).watching(*only)))
+            }
             (_, Plan::Lvm(plan)) => AnySpace::Lvm(Arc::new(
                 Lvm::of_release(setup, plan, scenario.lvm.release).map_err(bad)?.watching(*only),
             )),
-            (_, Plan::Cluster(plan)) => AnySpace::Cluster(Arc::new(Cluster::new(setup, plan).watching(*only))),
+            (_, Plan::Cluster(plan)) => {
+                AnySpace::Cluster(Arc::new(Cluster::new(setup, plan).within(allowance).watching(*only)))
+            }
         };
         let watched = space.watched();
         if let Some(only) = only.filter(|only| !watched.contains(only)) {
@@ -102,7 +119,7 @@ pub(super) fn with_space<R>(subject: &Subject<'_>, work: impl FnOnce(AnySpace, &
 
 /// Returns the properties that the subject's world can violate.
 pub(super) fn watched(subject: &Subject<'_>) -> Result<&'static [Property], Misuse> {
-    with_space(&Subject { only: None, ..*subject }, |space, _| space.watched())
+    with_space(&Subject { only: None, ..*subject }, None, |space, _| space.watched())
 }
 
 impl AnySpace {

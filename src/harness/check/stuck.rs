@@ -1,6 +1,7 @@
 //! Counts the stuck states for `check --stuck-states`.
 
-use super::search::{SearchOptions, path_in_words, stop_reason, with_stop_flag};
+use super::counterexample::path_in_words;
+use super::search::{SearchOptions, stop_reason, with_stop_flag};
 use crate::harness::supervisor::Supervisor;
 use model::checker::search::Options;
 use model::checker::{Searched, StuckReason};

@@ -138,7 +138,9 @@ impl<'a> Findings<'a> {
             }
             if let Some(derived) = check.answer.as_ref().and_then(|answer| answer.proof.derived.as_ref()) {
                 lines.extend(
-                    derived.warnings().lines().map(|line| format!("{}: {line}\n", shown(&check.scenario.name))),
+                    (derived.first_lines() + &derived.warnings())
+                        .lines()
+                        .map(|line| format!("{}: {line}\n", shown(&check.scenario.name))),
                 );
                 lines.dedup();
             }

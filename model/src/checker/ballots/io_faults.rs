@@ -7,6 +7,7 @@ use super::host::{BallotHost, Effects, FlightOp, NOON, Position, wake_time};
 use super::parts::StepKey;
 use super::step::EIO;
 use super::{Ballots, Kind};
+use crate::checker::allowance::Need;
 use lease_core::api::{Input, IoResult};
 use lease_core::format::Sector;
 use sim_disk::IoFault;
@@ -19,6 +20,7 @@ impl Ballots {
         let (is_write, may_land) = (flight.op.written().is_some(), flight.op.may_land());
         let is_plain = matches!(flight.op, FlightOp::Write(..));
         let mut add = |kind: Option<Kind>| kinds.extend(kind.filter(|kind| !kinds.contains(kind)));
+        let allows = |need| self.allowance.is_none_or(|allowance| allowance.allows(need));
         for fault in self.io_faults.iter() {
             match fault {
                 IoFault::LateRead if !is_write => add(wake.map(Kind::ReadTimesOut)),
@@ -28,10 +30,13 @@ impl Ballots {
                     add(wake.map(Kind::LandsAndTimesOut).filter(|_| may_land && !is_plain));
                 }
                 IoFault::LateAnswer if may_land => add(wake.map(Kind::LandsAndTimesOut)),
-                IoFault::Refused => add(Some(Kind::Fails(index))),
+                IoFault::Refused if allows(if is_write { Need::WriteError } else { Need::ReadError }) => {
+                    add(Some(Kind::Fails(index)))
+                }
                 IoFault::LostAnswer if may_land => add(Some(Kind::LandsAndFails(index))),
                 IoFault::Short => add(Some(Kind::Short(index))),
                 IoFault::Torn if may_land && is_plain => {
+                    let wake = wake.filter(|_| allows(Need::TornTimeout));
                     add(wake.map(Kind::TimeOut));
                     add(wake.map(Kind::LandsAndTimesOut));
                     add(Some(Kind::TornTail(index)));

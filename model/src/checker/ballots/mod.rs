@@ -66,6 +66,7 @@ use super::faults::{Happened, PlannedFault};
 use super::intern::{ById, Interner, Memo};
 use super::plan::{BallotOptions, BallotPlan, BrokenDisk};
 use super::{Bound, Finding, FollowError, Space, StuckReason};
+use crate::checker::allowance::{Allowance, Need};
 use crate::event::Sink;
 use crate::history::Property;
 use crate::setup::{ResourceIx, Setup};
@@ -209,6 +210,7 @@ pub struct Ballots {
     context: ResourceContext,
     plan: BallotPlan,
     io_faults: IoFaults,
+    allowance: Option<Allowance>,
     /// Whether a followed path has each request just before its first read, which then takes no longer than others.
     /// Worlds that have only a plan keep the traces that they have always had.
     asks_late: bool,
@@ -289,7 +291,8 @@ impl Ballots {
         let has_strays =
             [IoFault::AfterError, IoFault::Twice, IoFault::LateGhost].iter().any(|it| io_faults.contains(*it));
         let keeps_blocks = plan.broken.is_none() && !has_strays;
-        let reads_in_pieces = io_faults.contains(IoFault::SplitRead);
+        let reads_in_pieces =
+            io_faults.contains(IoFault::SplitRead) && options.allowance.is_none_or(|it| it.allows(Need::SplitRead));
         // A ballot then begins above the numbers in its pieces, and not above those on disk.
         let sees_old_ballots = reads_in_pieces && !format.is_caw();
         // Derives from plan and profiles what can happen. That decides how much a canonical state may forget.
@@ -329,6 +332,7 @@ impl Ballots {
             context,
             plan,
             io_faults,
+            allowance: options.allowance,
             asks_late: options.io_faults.is_some(),
             interruptions: options.interruptions,
             has_reached_bound: AtomicBool::new(false),
@@ -494,6 +498,7 @@ impl Ballots {
         };
         // The hosts with a read that may still sample this place on its own, one bit each.
         let pending_readers = |place: u8| hosts.iter().map(|part| (part.unsampled >> place & 1) << part.me).sum::<u8>();
+        let reads_at_once = self.allowance.is_some_and(|allowance| !allowance.allows(Need::SplitRead));
         // `None`: the state has no gap that could be stretched.
         let brief = (state.stretches > 1).then(|| draft.brief());
         for (me, part) in hosts.iter().enumerate() {
@@ -507,8 +512,11 @@ impl Ballots {
                 let stepped =
                     if offer.looks == Looks::default() { *offer.stepped.get_or_init(result) } else { result() };
                 // Each other pending read may sample the old record before this step overwrites it.
-                let may_sample_first =
-                    if stepped.place == NOWHERE { 0 } else { pending_readers(stepped.place) & !(1 << me) };
+                let may_sample_first = if stepped.place == NOWHERE || reads_at_once {
+                    0
+                } else {
+                    pending_readers(stepped.place) & !(1 << me)
+                };
                 for sampled_before in subsets(may_sample_first) {
                     let action = |stretch| Move { host: me as u8, kind: offer.kind, stretch, sampled_before };
                     let after = self.parts_after(*parts, action(0), &stepped, scratch);

@@ -19,6 +19,7 @@ mod tests;
 pub use self::state::{Action, State};
 
 use self::state::{ClusterStep, Copied, Fault, Step, Turn};
+use super::allowance::{Allowance, Need};
 use super::faults::{Happened, PlannedFault};
 use super::plan::ClusterPlan;
 use super::small::{self, Reached};
@@ -27,7 +28,7 @@ use crate::checker::intern::content_hash;
 use crate::event::Sink;
 use crate::history::Property;
 use crate::manager::PowerManagement;
-use crate::setup::Setup;
+use crate::setup::{Host, Setup};
 use crate::world::World;
 use std::sync::Arc;
 
@@ -61,6 +62,7 @@ pub struct Cluster {
     plan: ClusterPlan,
     /// The only property that counts. `None`: all do.
     only: Option<Property>,
+    allowance: Option<Allowance>,
     /// Each action that a state may have, in the order in which a search tries them.
     candidates: Vec<Action>,
     reached: Reached,
@@ -73,7 +75,15 @@ impl Cluster {
         assert!(setup.hosts.len() == HOSTS && !setup.vms.is_empty(), "such a world has {HOSTS} hosts and a VM");
         let of_host = |host| ClusterStep::ALL.map(|what| Action { host, what });
         let candidates = (0..HOSTS as u8).rev().flat_map(of_host).collect();
-        Cluster { setup, plan, only: None, candidates, reached: Reached::default(), happened: Happened::default() }
+        Cluster {
+            setup,
+            plan,
+            only: None,
+            allowance: None,
+            candidates,
+            reached: Reached::default(),
+            happened: Happened::default(),
+        }
     }
 
     /// Lets the search go on past the violations of other properties than this one. `None`: all count.
@@ -81,6 +91,12 @@ impl Cluster {
     #[must_use]
     pub fn watching(self, only: Option<Property>) -> Cluster {
         Cluster { only, ..self }
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn within(self, allowance: Option<Allowance>) -> Cluster {
+        Cluster { allowance, ..self }
     }
 
     /// Notes the faults that happen when an action with these `situations` is taken in `state`.
@@ -113,6 +129,7 @@ impl Space for Cluster {
     /// Returns the state after an action, and notes its faults and the situations that it has reached. `None` if the
     /// action is not possible or changes nothing.
     fn next(&self, state: &State, action: Action) -> Option<State> {
+        super::is_allowed(self, state, action, self.allowance.as_ref()).then_some(())?;
         let (mut next, situations) = state.after(&self.plan, action)?;
         next.wrong = next.wrong.filter(|property| counts(self.only, *property));
         self.reached.note(situations);
@@ -137,6 +154,23 @@ impl Space for Cluster {
     /// Returns the hosts on which the machine runs, one bit each. This space has no resource to own.
     fn owners(&self, state: &State) -> u8 {
         state.running()
+    }
+
+    fn excess(&self, state: &State, action: Action, allowance: &Allowance) -> Option<Need> {
+        let other = state.hosts[1 - usize::from(action.host)];
+        let has_moved = state.place.host() == Some(Host(action.host)) && other.copy != Copied::Absent && other.link;
+        allowance.lacks(match (action.what, state.hosts[usize::from(action.host)].copy) {
+            (ClusterStep::Fault(Fault::CutLink), _) => Need::LinkCut,
+            (ClusterStep::Manager(Turn::CallSilent), _) if state.hosts[usize::from(action.host)].on => {
+                Need::LongerLinkCut
+            }
+            (ClusterStep::Fault(Fault::CutPath), _) => Need::StorageCut,
+            (ClusterStep::Fault(Fault::LosePower), _) => Need::Crash,
+            (ClusterStep::Machine(Step::End), Copied::Created | Copied::Running) => Need::VmCrash,
+            (ClusterStep::Manager(Turn::Hear), Copied::Absent) if self.plan.migrations && has_moved => Need::LateReport,
+            (ClusterStep::Machine(Step::GoOn), Copied::HandedOver) => Need::FailedMigration,
+            _ => return None,
+        })
     }
 
     fn is_crash(&self, action: Action) -> bool {

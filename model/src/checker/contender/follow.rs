@@ -1,7 +1,8 @@
 //! Follows a path of a contender's space in the simulator's world, where the owner runs the engine, too.
 //!
 //! The owner's lockspace thread is stalled whenever it would renew and the path does not. If the path ends after the
-//! owner's failure age, its daemon is killed after its last step, so that its client goes on until the reset.
+//! owner's failure age, its daemon is killed after its last step, so that its client goes on until the reset. Within an
+//! allowance, the owner's I/O hangs after its last step instead, unless only a kill can silence it.
 //!
 //! The contender's worker keeps its own pace between two ticks. So it takes the lease in the first second in which it is
 //! willing to, and not only with the next tick. A read is *held* while the path has it in flight. All other I/O ends at
@@ -11,6 +12,7 @@ use super::daemon::{self, Client};
 use super::promise::OwnerStep;
 use super::{Action as Step, Contender, State};
 use crate::action::{Action, Part};
+use crate::checker::allowance::Need;
 use crate::checker::driver::Driver;
 use crate::checker::{FollowError, Space, small};
 use crate::event::Sink;
@@ -39,14 +41,16 @@ struct Manner {
     is_exact: bool,
     /// Whether the tick that ends at the owner's failure age ends [`HASTE`] early, so that the owner can still act.
     is_hasty: bool,
+    /// Whether the owner falls silent because its I/O hangs.
+    hangs: bool,
 }
 
 /// The plainest comes first.
 const MANNERS: [Manner; 4] = [
-    Manner { is_exact: false, is_hasty: false },
-    Manner { is_exact: false, is_hasty: true },
-    Manner { is_exact: true, is_hasty: true },
-    Manner { is_exact: true, is_hasty: false },
+    Manner { is_exact: false, is_hasty: false, hangs: false },
+    Manner { is_exact: false, is_hasty: true, hangs: false },
+    Manner { is_exact: true, is_hasty: true, hangs: false },
+    Manner { is_exact: true, is_hasty: false, hangs: false },
 ];
 
 impl Contender {
@@ -62,7 +66,9 @@ impl Contender {
             let mut trial = world.clone();
             self.walk(*manner, start, path, &mut trial, &mut ()).is_ok() && trial.violation().is_some()
         };
-        let manner = MANNERS.into_iter().find(is_violating).unwrap_or(MANNERS[MANNERS.len() - 1]);
+        let may_hang = self.allowance.is_some_and(|allowance| !allowance.allows(Need::DaemonKill));
+        let hanging = MANNERS.into_iter().filter(|_| may_hang).map(|manner| Manner { hangs: true, ..manner });
+        let manner = hanging.chain(MANNERS).find(is_violating).unwrap_or(MANNERS[MANNERS.len() - 1]);
         self.walk(manner, start, path, world, sink)
     }
 
@@ -79,7 +85,16 @@ impl Contender {
         let mut owner_steps_left = path.iter().filter(|step| matches!(step, Step::Owner { .. })).count();
         let driver = Driver::new(world, sink);
         let (tick_began, held) = (driver.at(), Vec::new());
-        let mut walk = Walk { space: self, manner, driver, tick_began, target: *start, held, is_owner_leaving: false };
+        let mut walk = Walk {
+            space: self,
+            manner,
+            driver,
+            tick_began,
+            target: *start,
+            held,
+            is_owner_leaving: false,
+            is_owner_hung: false,
+        };
         small::follow(self, start, path, Ok(()), |before, step, after| {
             if walk.driver.world.violation().is_some() {
                 return Ok(());
@@ -88,7 +103,8 @@ impl Contender {
             walk.catch_up()?;
             if matches!(step, Step::Owner { .. }) {
                 owner_steps_left -= 1;
-                if owner_steps_left == 0 && ends_silent {
+                walk.is_owner_hung = owner_steps_left == 0 && manner.hangs;
+                if owner_steps_left == 0 && ends_silent && !manner.hangs {
                     walk.driver.act_now(&Action::KillDaemon { host: OWNER })?;
                 }
             }
@@ -107,6 +123,7 @@ struct Walk<'a> {
     target: State,
     held: Vec<InFlight>,
     is_owner_leaving: bool,
+    is_owner_hung: bool,
 }
 
 /// Whether two tasks are both the lockspace thread, or both not. The numbers of workers may differ.
@@ -291,7 +308,12 @@ impl Walk<'_> {
     /// Whether only the path may wake this task.
     fn is_led(&self, host: Host, task: Task) -> bool {
         let is_owner_joined = || self.driver.world.engine(OWNER).is_some_and(Engine::is_joined);
-        task == THREAD && if host == OWNER { is_owner_joined() && !self.is_owner_leaving } else { self.manner.is_exact }
+        task == THREAD
+            && if host == OWNER {
+                is_owner_joined() && !self.is_owner_leaving && !self.is_owner_hung
+            } else {
+                self.manner.is_exact
+            }
     }
 
     /// Lets the world run until `end`. Returns whether it has stopped before: at a violation, or because it `is_done`.
@@ -356,7 +378,9 @@ impl Walk<'_> {
         let is_held =
             |io: &InFlight| self.held.iter().any(|other| other.io == io.io) && (io.task == THREAD || !self.gave_up(io));
         let is_stalled = |io: &InFlight| self.driver.world.stalled_since(io.host, Part::Task(io.task)).is_some();
-        let next = all.into_iter().find(|io| !io.ghost && !is_held(io) && !is_stalled(io))?;
+        let has_joined = self.driver.world.engine(OWNER).is_some_and(|engine| engine.generation() != Generation(0));
+        let hangs = |io: &InFlight| self.is_owner_hung && has_joined && io.host == OWNER && io.task == THREAD;
+        let next = all.into_iter().find(|io| !io.ghost && !hangs(io) && !is_held(io) && !is_stalled(io))?;
         self.held.retain(|other| other.io != next.io);
         Some(next)
     }

@@ -12,6 +12,7 @@
 
 mod daemon;
 mod describe;
+mod excess;
 mod follow;
 mod forgetting;
 mod numbers;
@@ -20,6 +21,7 @@ mod promise;
 use self::daemon::{Client, Daemon, Executor};
 use self::numbers::{NOW, Oldest};
 use self::promise::{Owner, OwnerStep, Promise};
+use super::allowance::{Allowance, Need};
 use super::faults::PlannedFault;
 use super::intern::{Interner, Memo, content_hash};
 use super::search::panic_message;
@@ -101,6 +103,8 @@ mod situations {
 pub struct State {
     contender: u32,
     owner: Owner,
+    /// The seconds for which reads have hung since the last answer. Counted only if an allowance limits that.
+    hung: u16,
     /// The id of the message, if the engine has panicked.
     panicked: Option<u32>,
 }
@@ -143,6 +147,7 @@ pub struct Contender {
     setup: Arc<Setup>,
     plan: ContenderPlan,
     only: Option<Property>,
+    allowance: Option<Allowance>,
     promise: Promise,
     /// Whether canonical states are without what `Engine::forget` erases.
     forgets: bool,
@@ -177,9 +182,16 @@ impl Contender {
         Contender { only, ..self }
     }
 
+    #[doc(hidden)]
+    #[must_use]
+    pub fn within(self, allowance: Option<Allowance>) -> Contender {
+        Contender { allowance, ..self }
+    }
+
     fn build(setup: &Arc<Setup>, plan: ContenderPlan, forgets: bool) -> Contender {
         let (daemons, messages) = (Interner::new(), Interner::new());
-        let mut start = State { contender: daemons.id(Daemon::default()), owner: Owner::default(), panicked: None };
+        let mut start =
+            State { contender: daemons.id(Daemon::default()), owner: Owner::default(), hung: 0, panicked: None };
         let formatted = World::new(Arc::clone(setup), Limits::BEYOND).disk(DiskId(0)).platter().clone();
         let recorded = catch_quietly(|| Promise::record(setup, plan, &formatted));
         let promise = recorded.unwrap_or_else(|panic| {
@@ -187,7 +199,19 @@ impl Contender {
             Promise::default()
         });
         let (setup, effects, reached) = (Arc::clone(setup), Memo::new(), Reached::default());
-        Contender { setup, plan, only: None, promise, forgets, daemons, messages, effects, reached, start }
+        Contender {
+            setup,
+            plan,
+            only: None,
+            allowance: None,
+            promise,
+            forgets,
+            daemons,
+            messages,
+            effects,
+            reached,
+            start,
+        }
     }
 
     fn daemon(&self, state: &State) -> &Daemon {
@@ -340,7 +364,7 @@ impl Space for Contender {
     }
 
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
-        let daemon = self.daemon(state);
+        let (daemon, first) = (self.daemon(state), actions.len());
         if self.finding(state).is_some() {
             return;
         }
@@ -366,6 +390,7 @@ impl Space for Contender {
         if times_out && daemon.wakes.keys().any(|task| !matches!(task, Task::Worker(_)) && is_due(*task)) {
             actions.push(Action::TickWorkersFirst);
         }
+        super::keep_allowed(self, state, (actions, first), self.allowance.as_ref());
     }
 
     fn next(&self, state: &State, action: Action) -> Option<State> {
@@ -379,7 +404,12 @@ impl Space for Contender {
                 }
             }
         });
-        (self.daemons.get(contender).client != Client::GaveUp).then_some(State { contender, owner, panicked })
+        (self.daemons.get(contender).client != Client::GaveUp).then_some(State {
+            contender,
+            owner,
+            hung: self.hung_after(state, action),
+            panicked,
+        })
     }
 
     fn room(&self) -> Vec<Action> {
@@ -392,7 +422,7 @@ impl Space for Contender {
 
     fn fingerprint(&self, state: &State) -> u64 {
         let message = state.panicked.map(|id| self.messages.hash(id));
-        content_hash(&(self.daemons.hash(state.contender), state.owner, message))
+        content_hash(&(self.daemons.hash(state.contender), state.owner, state.hung, message))
     }
 
     fn finding(&self, state: &State) -> Option<Finding> {
@@ -405,6 +435,10 @@ impl Space for Contender {
         }
         let contender_uses = matches!(self.daemon(state).client, Client::Uses(_) | Client::Converts);
         u8::from(self.promise.uses(state.owner).is_some()) | u8::from(contender_uses) << 1
+    }
+
+    fn excess(&self, state: &State, action: Action, allowance: &Allowance) -> Option<Need> {
+        self.excess_of(state, action, allowance)
     }
 
     fn is_crash(&self, action: Action) -> bool {
@@ -440,7 +474,8 @@ impl Space for Contender {
     fn test_canonical_states(&self, states: u64) -> Result<(), String> {
         match self.forgets {
             true => {
-                self.test_nearest(&Contender::forgetting_nothing(&self.setup, self.plan).watching(self.only), states)
+                let whole = Contender::forgetting_nothing(&self.setup, self.plan);
+                self.test_nearest(&whole.watching(self.only).within(self.allowance), states)
             }
             false => Ok(()),
         }

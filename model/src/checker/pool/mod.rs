@@ -12,6 +12,7 @@ mod state;
 
 pub use state::{Action, State};
 
+use super::allowance::{Allowance, Need};
 use super::faults::{Happened, PlannedFault};
 use super::intern::content_hash;
 use super::plan::{PoolPlan, Starts};
@@ -41,6 +42,7 @@ pub struct Pool {
     plan: PoolPlan,
     /// The only property that counts. `None`: all do.
     only: Option<Property>,
+    allowance: Option<Allowance>,
     /// The lease in the definition of the machine.
     lease: Lease,
     /// The tasks that a pool manager may begin: to add or remove either lease, and to rebuild the index.
@@ -81,7 +83,7 @@ impl Pool {
         let of_host = |host| steps().map(move |step| Action { host, step });
         let candidates = (0..setup.hosts.len() as u8).map(Host).flat_map(of_host).collect();
         let (known, reached, happened) = Default::default();
-        Ok(Pool { setup, pool, plan, only: None, lease, tasks, candidates, known, reached, happened })
+        Ok(Pool { setup, pool, plan, only: None, allowance: None, lease, tasks, candidates, known, reached, happened })
     }
 
     /// Locks what the threads of a search share: the stores and the computed steps.
@@ -111,6 +113,12 @@ impl Pool {
     pub fn watching(self, only: Option<Property>) -> Pool {
         Pool { only, ..self }
     }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn within(self, allowance: Option<Allowance>) -> Pool {
+        Pool { allowance, ..self }
+    }
 }
 
 impl Space for Pool {
@@ -128,6 +136,7 @@ impl Space for Pool {
 
     /// Returns the state after an action. `None` if the action is not possible or changes nothing.
     fn next(&self, state: &State, action: Action) -> Option<State> {
+        super::is_allowed(self, state, action, self.allowance.as_ref()).then_some(())?;
         let mut next = state.after(self, action).filter(|next| next != state)?;
         next.wrong = next.wrong.filter(|property| super::counts(self.only, *property));
         let is_false = action.step == Step::Confirm && state.has_role[usize::from(action.host.0)];
@@ -152,6 +161,17 @@ impl Space for Pool {
     /// Returns the hosts that take themselves for the pool manager, one bit each.
     fn owners(&self, state: &State) -> u8 {
         self.hosts().map(|host| u8::from(state.has_role[usize::from(host.0)]) << host.0).sum()
+    }
+
+    fn excess(&self, state: &State, action: Action, allowance: &Allowance) -> Option<Need> {
+        allowance.lacks(match action.step {
+            Step::Begin(task) if self.tasks[task] == PoolTask::RemoveLease(self.lease.0) => Need::LeaseRemoval,
+            // A storage outage ends the pool manager, too.
+            Step::End if self.store(state).work[usize::from(action.host.0)].is_some() && allowance.outage == 0 => {
+                Need::Crash
+            }
+            _ => return None,
+        })
     }
 
     /// Whether the action ends a pool manager, which counts as the crash of this space.

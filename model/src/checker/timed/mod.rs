@@ -43,11 +43,13 @@ mod changes;
 mod describe;
 mod disk;
 mod effects;
+mod excess;
 mod follow;
 mod host;
 mod machine;
 mod memory;
 mod remembered;
+mod retime;
 mod row;
 mod setting;
 mod summary;
@@ -63,8 +65,9 @@ use self::host::{Guest, HostState, RunningHost};
 use self::machine::{Machine, situations};
 use self::setting::{HOSTS, Setting};
 use self::summary::{Offer, Offers, Scratch, Summary};
+use super::allowance::{Allowance, Need};
 use super::faults::{Happened, PlannedFault};
-use super::intern::{ById, Ids, Interner, Memo};
+use super::intern::{ById, Ids, Interner, Memo, content_hash};
 use super::plan::{Libvirt, TimedPlan};
 use super::{Bound, Finding, FollowError, Space};
 use crate::event::Sink;
@@ -88,6 +91,7 @@ pub struct State {
     ticked: u8,
     /// The hosts that use the resource, one bit each. In a space without a resource: the hosts that own a host id.
     owners: u8,
+    delays: excess::Delays,
     finding: ViolationKind,
     /// The fingerprint: the 64 bits that identify the state.
     print: u64,
@@ -210,6 +214,7 @@ pub struct Timed {
     setting: Setting,
     /// The only property that counts. `None`: all do.
     only: Option<Property>,
+    allowance: Option<Allowance>,
     /// The disk before any host has written to it.
     formatted: Disk,
     hosts: [Interner<Part<HostState>>; HOSTS],
@@ -282,6 +287,7 @@ impl Timed {
         let mut timed = Timed {
             setting,
             only: None,
+            allowance: None,
             formatted,
             hosts: std::array::from_fn(|_| Interner::new()),
             leases: std::array::from_fn(|_| Interner::new()),
@@ -310,6 +316,12 @@ impl Timed {
     #[must_use]
     pub fn watching(self, only: Option<Property>) -> Timed {
         Timed { only, ..self }
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn within(self, allowance: Option<Allowance>) -> Timed {
+        Timed { allowance, ..self }
     }
 
     /// Describes in one line how many values are interned and how many transitions are computed, for measurements.
@@ -391,6 +403,7 @@ impl Timed {
             resource: self.resources.part_id(disk.resource, 0, &self.setting),
             ticked: 0,
             owners: 0,
+            delays: excess::Delays::default(),
             finding: ViolationKind::Nothing,
             print: 0,
         };
@@ -446,14 +459,16 @@ impl Space for Timed {
         if state.finding != ViolationKind::Nothing {
             return;
         }
+        let first = actions.len();
         self.tick_actions(state, actions);
         for index in 0..self.hosts() {
             self.actions_of(state, index, &mut |what| actions.push(Action { host: index as u8, what }));
         }
+        super::keep_allowed(self, state, (actions, first), self.allowance.as_ref());
     }
 
     fn next(&self, state: &State, action: Action) -> Option<State> {
-        Some(self.state_after(state, action, &mut Scratch::nothing()))
+        Some(self.state_after(&self.counting_delays(state, action), action, &mut Scratch::nothing()))
     }
 
     fn room(&self) -> Scratch {
@@ -466,13 +481,13 @@ impl Space for Timed {
         actions.clear();
         self.actions(state, &mut actions);
         for action in &actions {
-            each(*action, Some(self.state_after(state, *action, scratch)));
+            each(*action, Some(self.state_after(&self.counting_delays(state, *action), *action, scratch)));
         }
         scratch.actions = actions;
     }
 
     fn fingerprint(&self, state: &State) -> u64 {
-        state.print
+        if state.delays == excess::Delays::default() { state.print } else { content_hash(&(state.print, state.delays)) }
     }
 
     fn finding(&self, state: &State) -> Option<Finding> {
@@ -485,6 +500,10 @@ impl Space for Timed {
 
     fn owners(&self, state: &State) -> u8 {
         state.owners
+    }
+
+    fn excess(&self, state: &State, action: Action, allowance: &Allowance) -> Option<Need> {
+        self.excess_of(state, action, allowance)
     }
 
     fn is_crash(&self, action: Action) -> bool {

@@ -130,7 +130,7 @@ impl Timed {
             let next = self.next(&state, action).expect("each action of this space is possible");
             let raw_step = || {
                 raw.step(self, &state, action);
-                raw.canonical(self)
+                State { delays: next.delays, ..raw.canonical(self) }
             };
             if catch_quietly(raw_step).ok() != Some(next) {
                 return Err(self.describe_action(&state, action));

@@ -181,7 +181,13 @@ impl Failure<'_> {
             _ => return None,
         };
         let again = if first.version == version && was_misled { ", and so began this version again" } else { "" };
-        Some(format!("It had read {read}{again}."))
+        let is_early = commit.reason == Some(TakeoverReason::Free) && first.version == version && !was_misled;
+        let when = if is_early {
+            format!(", before that record named {}", self.names().host(first.host))
+        } else {
+            String::new()
+        };
+        Some(format!("It had read {read}{again}{when}."))
     }
 
     /// Says which votes of other hosts were on the disk when `voter` cast the vote that `commit` records. `None`: that
@@ -254,6 +260,7 @@ impl Failure<'_> {
         let text = if new == Content::Damaged {
             format!("A write of {host} reached the disk only in part, and destroyed {lost}")
         } else if write.is_overtaken() {
+            details.extend(self.timeout_sentence(write));
             format!("{}, and erased {lost}", self.late_words(write)?)
         } else if !is_own {
             format!("{host:#} wrote into the sector of {owner}, and erased {lost}")
@@ -270,6 +277,14 @@ impl Failure<'_> {
             details.push(format!("The sector now said that {owner} had released the lease."));
         }
         Some((text, details))
+    }
+
+    /// `None`: the write has landed within its host's io_timeout.
+    fn timeout_sentence(&self, write: &Write) -> Option<String> {
+        let memberships = &self.setup.hosts[usize::from(write.host.0)].memberships;
+        let timeout = u64::from(memberships.iter().map(|member| member.io_timeout).max()?) * SECOND;
+        let is_late = write.landed()?.at.micros_since(write.issued.at) + SECOND > timeout;
+        is_late.then(|| "sanlock gives a write up at its io_timeout, and goes on.".to_owned())
     }
 
     /// Says that a commit of a host was in flight when the host issued `write`. `None`: none of the told ones was.

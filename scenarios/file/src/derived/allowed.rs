@@ -1,0 +1,162 @@
+//! Computes the [`Allowance`] of a file. In doubt it allows more: all faults may strike one host, one after the other.
+
+use super::asked::{Asked, AskedFault, SECOND, has_event};
+use crate::commands::ClientCommand;
+use crate::faults::{Fault, Trigger};
+use crate::pool::PoolCommand;
+use crate::scenario::{Area, Command, Scenario, extras_of};
+use crate::vms::VmCommand;
+use Fault::*;
+use model::checker::allowance::{Allowance, Need};
+use model::pool::PoolTask;
+
+const ENDLESS: u64 = u64::MAX;
+const CUTS: &[Fault] = &[CutOne, CutAll, PathFails, ReadsFail, WritesFail, Revoke];
+const STALLS: &[Fault] = &[TaskStall, DaemonStall, HostPause, ClockStop];
+const SILENCES: &[Fault] = &[CutLink, LoseAnswers, DelayMessages, HostPause, ClockStop];
+const ERRORS: &[Fault] = &[IoError, LostAnswer, ShortIo, Torn, TornInside, CawUnanswered, CawLost, CawLandsLate];
+const DELAYS: &[Fault] = &[SlowIo, NearTimeout, LateWrite, LateAnswer, SplitRead];
+/// From one stamp until the next is on disk, there are two writes and a read.
+const IOS_OF_RENEWAL: u64 = 3;
+
+struct Faults<'a> {
+    scenario: &'a Scenario,
+    asked: &'a Asked,
+}
+
+fn sum(times: impl IntoIterator<Item = u64>) -> u64 {
+    times.into_iter().fold(0, u64::saturating_add)
+}
+
+/// Returns how long cuts can hold back one I/O, in microseconds.
+pub(super) fn longest_hang(scenario: &Scenario, asked: &Asked) -> u64 {
+    let faults = Faults { scenario, asked };
+    sum([faults.in_a_row(&[CutOne, CutAll]), faults.recovery()])
+}
+
+pub(super) fn allowance(scenario: &Scenario, asked: &Asked) -> Allowance {
+    let faults = Faults { scenario, asked };
+    let has = |kinds: &[Fault]| faults.of(kinds).next().is_some();
+    let (timeout, of_io) = (asked.shortest_timeout, faults.io_delay());
+    let (cut, stall) = (faults.in_a_row(CUTS), faults.in_a_row(STALLS));
+    let held_io = sum([cut, faults.in_a_row(&[TaskStall]), of_io]);
+    let is_started = has_event(scenario, |it| *it == Command::StartDaemon);
+    let restart =
+        faults.of(&[DaemonKill]).map(|kill| if is_started { 0 } else { kill.lasts.low }).min().unwrap_or(ENDLESS);
+    let loses_answer =
+        has_event(scenario, |it| matches!(it, Command::Vm(VmCommand::Migrate { answer_lost: true, .. })));
+    let removes_lease = has_event(
+        scenario,
+        |it| matches!(it, Command::Pool(PoolCommand::Task(PoolTask::RemoveLease(name))) if scenario.resources.iter().any(|lease| lease.name.as_bytes() == name.text())),
+    );
+    let mut allowance = Allowance::default();
+    for (need, is_allowed) in [
+        (Need::Crash, has(&[PowerLoss, Fence, Reinstall])),
+        (Need::DaemonKill, has(&[DaemonKill])),
+        (Need::DaemonRestart, restart != ENDLESS),
+        (Need::DaemonStall, has(&[DaemonStall, HostPause])),
+        (Need::WdmdStall, has(&[WdmdStall, HostPause])),
+        (Need::TaskStall, stall > 0 && sum([stall, cut, of_io / IOS_OF_RENEWAL]) >= timeout),
+        (Need::SlowIo, held_io >= SECOND),
+        (Need::Timeout, has(&CUTS[2..]) || has(ERRORS) || cut.max(asked.slowest_io[0]) >= timeout || of_io == ENDLESS),
+        (Need::TornTimeout, faults.of(&[Torn]).any(|torn| torn.lasts.high >= timeout)),
+        (Need::ReadError, has(&[IoError, LostAnswer, PathFails, ReadsFail, Revoke])),
+        (Need::WriteError, has(&[IoError, LostAnswer, Torn, TornInside, PathFails, WritesFail, Revoke])),
+        (Need::SplitRead, has(&[SplitRead])),
+        (
+            Need::Waiting,
+            scenario.lvm.is_empty()
+                && (scenario.workload.nowait_one_in != 1 || has_event(scenario, |it| matches!(it, Command::Spawn(_)))),
+        ),
+        (Need::LinkCut, has(SILENCES)),
+        // A poll that fails can begin before the fault, and end after it.
+        (Need::LongerLinkCut, has(&[PowerLoss]) || faults.in_a_row(SILENCES) >= scenario.manager.settings.grace / 2),
+        (
+            Need::LateReport,
+            has(&[DelayMessages, LoseAnswers])
+                || has_event(scenario, |it| *it == Command::Vm(VmCommand::RestoreDatabase)),
+        ),
+        (Need::StorageCut, has(CUTS)),
+        (Need::VmCrash, has(&[CrashVm])),
+        (Need::VmStop, has(CUTS) || has(&[SuspendVm, MigrateVm])),
+        (Need::Migration, has(&[MigrateVm])),
+        (Need::FailedMigration, loses_answer || scenario.faults.get(MigrateVm).is_some()),
+        (Need::LeaseRemoval, removes_lease),
+    ] {
+        allowance.allow_if(need, is_allowed);
+    }
+    let recovery = if has(CUTS) { sum([faults.recovery(), SECOND]) } else { 0 };
+    allowance.outage = sum([faults.in_a_row(&[CUTS, STALLS].concat()), recovery]).div_ceil(SECOND) + of_io / SECOND;
+    allowance.stall = faults.in_a_row(&[DaemonStall, WdmdStall, HostPause, ClockStop]).div_ceil(SECOND);
+    allowance.exit = sum([faults.exit(), stall]).div_ceil(SECOND);
+    allowance.restart = restart / SECOND;
+    allowance
+}
+
+// All times are microseconds.
+impl Faults<'_> {
+    fn of(&self, kinds: &[Fault]) -> impl Iterator<Item = &AskedFault> {
+        self.asked.faults.iter().filter(|fault| kinds.contains(&fault.stated))
+    }
+
+    /// Returns how long these faults can last without a gap.
+    fn in_a_row(&self, kinds: &[Fault]) -> u64 {
+        // In a hard case, a random fault comes twice.
+        let total = sum(self.of(kinds).map(|it| it.lasts.high.saturating_mul(if it.event.is_some() { 1 } else { 2 })));
+        let drawn = self.of(kinds).filter(|it| it.event.is_none() && it.stated.trigger() == Trigger::Timed);
+        let mut pauses = drawn.filter_map(|it| self.scenario.faults.get(it.stated)).map(|wish| wish.rate.low / 2);
+        if pauses.any(|pause| pause <= total) { ENDLESS } else { total }
+    }
+
+    /// Returns by how much faults of single I/Os can delay a renewal.
+    fn io_delay(&self) -> u64 {
+        let (kinds, timeout) = ([ERRORS, DELAYS].concat(), self.asked.shortest_timeout);
+        let of_renewals = self.of(&kinds).filter(|fault| matches!(fault.area, Area::Any | Area::Delta));
+        sum(of_renewals.map(|fault| {
+            let fails = ERRORS.contains(&fault.stated) || fault.stated == NearTimeout || fault.lasts.high >= timeout;
+            let is_single =
+                fault.event.is_some_and(|index| matches!(self.scenario.script[index].command, Command::Io { .. }));
+            match (is_single, fails) {
+                (true, true) => sum([fault.lasts.high, timeout, timeout]),
+                (true, false) => fault.lasts.high,
+                (false, true) => ENDLESS,
+                (false, false) => IOS_OF_RENEWAL * fault.lasts.high,
+            }
+        }))
+    }
+
+    /// Returns how long a host may need to use its storage again when it is back.
+    fn recovery(&self) -> u64 {
+        let extras = extras_of(self.scenario);
+        let of_storage = |index| match extras.mounts.get(index) {
+            Some(_) => ENDLESS,
+            None => extras.reconnects.get(index).map_or(0, |range| range.high),
+        };
+        (0..self.scenario.storages.len()).map(of_storage).max().unwrap_or(0)
+    }
+
+    /// Returns how long a process can go on after its lockspace has failed.
+    fn exit(&self) -> u64 {
+        let Scenario { workload, hosts, vms, lvm, .. } = self.scenario;
+        let has_own_rules = workload.killpath_one_in + workload.restrict_one_in + workload.persistent_one_in > 0
+            || has_event(self.scenario, |it| {
+                matches!(
+                    it,
+                    Command::Ask(..)
+                        | Command::Client(
+                            _,
+                            ClientCommand::Killpath(_) | ClientCommand::Restrict(_) | ClientCommand::LeaveChild
+                        )
+                )
+            });
+        // A VM waits for its I/O, and no signal deactivates a volume.
+        if has_own_rules || !vms.is_empty() || !lvm.is_empty() {
+            return ENDLESS;
+        }
+        let grace = hosts.iter().map(|host| host.kill_grace * SECOND).max().unwrap_or(0);
+        let until_kill = if self.of(&[IgnoreTerm, ProcessStop]).next().is_some() { grace } else { 0 };
+        let slow_death = self.of(&[SlowDeath]).map(|fault| fault.lasts.high);
+        // The daemon signals once a second.
+        sum([2 * SECOND, until_kill, workload.term_exit.high, workload.kill_exit.high].into_iter().chain(slow_death))
+    }
+}
