@@ -9,7 +9,6 @@
 mod allowed;
 mod asked;
 mod coverage;
-mod lines;
 mod settings;
 mod tables;
 pub mod ticks;
@@ -17,8 +16,7 @@ pub mod ticks;
 use crate::faults::{Fault, Trigger};
 use crate::profile::ProfileName;
 use crate::scenario::{Command, Scenario};
-use crate::world::WorldKind;
-use crate::world::faults::lockspace_of;
+use crate::world::{WorldKind, lockspace_of};
 use asked::Asked;
 use lease_core::format::LeaseFormat;
 use model::checker::allowance::Allowance;
@@ -96,7 +94,8 @@ impl<'a> DerivedWorlds<'a> {
         if profile == ProfileName::WithoutLeases && scenario.vms.is_empty() {
             return Err(format!("expected a [[vm]] for {profile}, found none"));
         }
-        let asked = Asked::of(scenario, profile);
+        let mut asked = Asked::of(scenario, profile);
+        asked.set_longest_hang(allowed::longest_hang(scenario, &asked));
         let allowance = allowed::allowance(scenario, &asked);
         Ok(DerivedWorlds { allowance, scenario, profile, file: scenario.table()?, asked })
     }

@@ -1,15 +1,18 @@
 //! The kinds of world. Each has a module with its keys, its counterparts of the simulator's faults, and its description.
 
-pub(crate) mod ballots;
-pub(crate) mod cluster;
+mod ballots;
+mod cluster;
 pub(crate) mod contender;
 pub(crate) mod faults;
-pub(crate) mod lvm;
-pub(crate) mod pool;
+mod lines;
+mod lvm;
+mod pool;
+mod read;
 mod switch;
-pub(crate) mod timed;
+mod timed;
 
 use crate::check::CheckPlan;
+use crate::cluster::HostPlan;
 use crate::reader::{BadScenario, Reader};
 use crate::scenario::{Scenario, extras_of};
 use model::checker::contender::ContenderPlan;
@@ -58,6 +61,30 @@ impl WorldKind {
     pub const fn has_time(self) -> bool {
         self.is_scaled() || matches!(self, WorldKind::Contender)
     }
+}
+
+/// What a world makes of a fault.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Counterpart {
+    /// The world has the fault on request.
+    Optional,
+    Always,
+    Never,
+}
+
+/// Returns the index of the lockspace that a world has.
+pub(crate) fn lockspace_of(scenario: &Scenario) -> usize {
+    scenario.resources[0].lockspace.into()
+}
+
+/// Returns a host's io_timeout in that lockspace, in seconds. Of a range, the worlds take the lower end.
+fn io_timeout_of(scenario: &Scenario, host: &HostPlan) -> u64 {
+    scenario.own_io_timeout(lockspace_of(scenario)).map_or(host.io_timeout.low, u64::from)
+}
+
+/// Returns the shortest delay that makes an I/O of some host time out, in microseconds.
+pub(crate) fn shortest_timeout(scenario: &Scenario) -> u64 {
+    scenario.hosts.iter().map(|host| io_timeout_of(scenario, host)).min().unwrap_or(0) * 1_000_000
 }
 
 fn needs_beyond(table: &Reader<'_>, at: usize, key: &str) -> BadScenario {

@@ -8,8 +8,7 @@ use crate::random::Range;
 use crate::scenario::{Area, Command, IoOutcome, Scenario, ScriptedEvent, extras_of};
 use crate::strays::ending_of_event;
 use crate::vms::VmCommand;
-use crate::world::WorldKind;
-use crate::world::faults::shortest_timeout;
+use crate::world::{WorldKind, shortest_timeout};
 use lease_core::api::{Mode, Request};
 use model::limits::Budget;
 use model::lvm::LvmVerb;
@@ -145,11 +144,6 @@ impl Asked {
         {
             asked.add(Fault::CutAll, Range::exactly(u64::MAX), None, Area::Any);
         }
-        let hang = super::allowed::longest_hang(scenario, &asked);
-        for cut in asked.faults.iter_mut().filter(|fault| matches!(fault.stated, Fault::CutOne | Fault::CutAll)) {
-            cut.searched = if hang >= asked.shortest_timeout { cut.stated } else { Fault::SlowIo };
-            asked.slowest_io = asked.slowest_io.map(|slowest| slowest.max(hang));
-        }
         // A sector of 512 bytes cannot tear.
         asked.faults.retain(|fault| fault.stated != Fault::Torn || scenario.geometry.sector() > 512);
         // The worlds lack the ordinary late writes then, and the answer names their lines.
@@ -162,6 +156,14 @@ impl Asked {
             });
         }
         asked
+    }
+
+    /// Notes for how many microseconds cuts can hold back one I/O.
+    pub(super) fn set_longest_hang(&mut self, hang: u64) {
+        for cut in self.faults.iter_mut().filter(|fault| matches!(fault.stated, Fault::CutOne | Fault::CutAll)) {
+            cut.searched = if hang >= self.shortest_timeout { cut.stated } else { Fault::SlowIo };
+            self.slowest_io = self.slowest_io.map(|slowest| slowest.max(hang));
+        }
     }
 
     fn add_event(&mut self, event: &ScriptedEvent, index: usize) {

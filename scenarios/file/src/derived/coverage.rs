@@ -1,7 +1,9 @@
 //! Finds the faults of a file that none of its worlds has. An event counts as one unless it is listed here.
 
+mod lines;
+
 use super::asked::{AskedFault, SECOND, limit};
-use super::{DerivedWorlds, WorldShape, lines};
+use super::{DerivedWorlds, WorldShape};
 use crate::commands::ClientCommand;
 use crate::faults::Fault;
 use crate::lvm::LvmOrder;
@@ -25,8 +27,8 @@ pub struct Coverage {
 }
 
 /// One world of each kind.
-pub(super) struct Samples<'a> {
-    pub(super) source: &'a DerivedWorlds<'a>,
+struct Samples<'a> {
+    source: &'a DerivedWorlds<'a>,
     worlds: Vec<(WorldKind, Scenario)>,
 }
 
@@ -65,7 +67,7 @@ impl DerivedWorlds<'_> {
 }
 
 impl Samples<'_> {
-    pub(super) fn has(&self, wanted: WorldKind) -> bool {
+    fn has(&self, wanted: WorldKind) -> bool {
         self.worlds.iter().any(|(kind, _)| *kind == wanted)
     }
 
@@ -86,12 +88,12 @@ impl Samples<'_> {
         }
     }
 
-    pub(super) fn has_table(&self, table: Fault) -> bool {
+    fn has_table(&self, table: Fault) -> bool {
         self.source.asked.faults.iter().any(|it| it.event.is_none() && it.stated == table && self.has_fault(it))
     }
 
     /// Whether the hosts of a world do this by themselves, or the file's limits forbid it.
-    pub(super) fn is_routine(&self, command: &Command) -> bool {
+    fn is_routine(&self, command: &Command) -> bool {
         use LvmVerb::*;
         match command {
             Command::Spawn(_) | Command::Exit(_) | Command::Acquire(..) | Command::Release(..) | Command::Join(_) => {
@@ -112,7 +114,7 @@ impl Samples<'_> {
         }
     }
 
-    pub(super) fn has_event(&self, index: usize) -> bool {
+    fn has_event(&self, index: usize) -> bool {
         match self.source.scenario.script[index].command {
             Command::Vm(VmCommand::DeactivateDomain { .. } | VmCommand::RestoreBackup | VmCommand::CrashKernel) => {
                 false

@@ -6,8 +6,7 @@ use crate::faults::Fault;
 use crate::language::Role;
 use crate::scenario::{Command, Scenario};
 use crate::unused::entries::Entry;
-use crate::world::faults::lockspace_of;
-use crate::world::those_that_apply;
+use crate::world::{lockspace_of, those_that_apply};
 use model::setup::Device;
 
 /// For each table, the keys that a world or its allowance has, that only choose among the interleavings of a world, or

@@ -3,7 +3,7 @@
 use super::Unused;
 use super::reasons::Reason;
 use crate::faults::Fault;
-use crate::world::faults::Counterpart;
+use crate::world::Counterpart;
 use model::history::Property;
 use std::fmt;
 

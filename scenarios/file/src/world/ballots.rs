@@ -1,7 +1,6 @@
 //! `world = "ballots"`.
 
-use super::faults::{Counterpart, shortest_timeout};
-use super::{Read, needs_beyond, those_that_apply, with_faults};
+use super::{Counterpart, Read, needs_beyond, shortest_timeout, those_that_apply, with_faults};
 use crate::extras::Extras;
 use crate::faults::Fault;
 use crate::reader::Reader;

@@ -1,8 +1,7 @@
 //! `world = "cluster"`.
 
-use super::faults::Counterpart;
 use super::switch::{Switch, Switches};
-use super::{Read, those_that_apply};
+use super::{Counterpart, Read, those_that_apply};
 use crate::faults::Fault;
 use crate::reader::Reader;
 use crate::vms::ManagerPlan;

@@ -1,8 +1,7 @@
 //! `world = "contender"`.
 
-use super::faults::Counterpart;
 use super::switch::{Switch, Switches};
-use super::{Read, have_equal_timeouts, those_that_apply, timed};
+use super::{Counterpart, Read, have_equal_timeouts, those_that_apply, timed};
 use crate::cluster::{HostPlan, LockspacePlan, ResourcePlan};
 use crate::faults::Fault;
 use crate::reader::Reader;

@@ -1,21 +1,11 @@
 //! Gives a world the faults of `[faults]`. Each may happen at any moment and to any host: once, or as often as `[check]`
 //! allows.
 
-use super::{ballots, cluster, contender, lvm, pool, timed};
-use crate::cluster::HostPlan;
+use super::{Counterpart, ballots, cluster, contender, lvm, pool, timed};
 use crate::extras::Extras;
 use crate::faults::Fault;
 use crate::scenario::{Scenario, extras_of};
 use model::checker::plan::Plan;
-
-/// What a world makes of a fault.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Counterpart {
-    /// The world has the fault on request.
-    Optional,
-    Always,
-    Never,
-}
 
 /// Does nothing without `[check]`.
 pub(crate) fn add_all(scenario: &mut Scenario) {
@@ -30,21 +20,6 @@ pub(crate) fn add_all(scenario: &mut Scenario) {
 pub(crate) fn counterpart(world: &Scenario, fault: Fault) -> Counterpart {
     let Some(mut check) = world.check.clone() else { return Counterpart::Optional };
     add(world, fault, &mut check.plan, &mut extras_of(world).clone())
-}
-
-/// Returns the index of the lockspace that a world has.
-pub(crate) fn lockspace_of(scenario: &Scenario) -> usize {
-    scenario.resources[0].lockspace.into()
-}
-
-/// Returns a host's io_timeout in that lockspace, in seconds. Of a range, the worlds take the lower end.
-pub(crate) fn io_timeout_of(scenario: &Scenario, host: &HostPlan) -> u64 {
-    scenario.own_io_timeout(lockspace_of(scenario)).map_or(host.io_timeout.low, u64::from)
-}
-
-/// Returns the shortest delay that makes an I/O of some host time out, in microseconds.
-pub(crate) fn shortest_timeout(scenario: &Scenario) -> u64 {
-    scenario.hosts.iter().map(|host| io_timeout_of(scenario, host)).min().unwrap_or(0) * 1_000_000
 }
 
 fn add(world: &Scenario, fault: Fault, plan: &mut Plan, extras: &mut Extras) -> Counterpart {

@@ -1,8 +1,7 @@
 //! `world = "lvm"`, and what it takes from `[[volume_group]]` and `[[volume]]`.
 
-use super::faults::Counterpart;
 use super::switch::{Switch, Switches};
-use super::{Read, needs_beyond};
+use super::{Counterpart, Read, needs_beyond};
 use crate::check::CheckPlan;
 use crate::faults::Fault;
 use crate::lvm::LvmPlan as Groups;

@@ -1,6 +1,6 @@
 //! A flag of a world's plan, with all that the reader and the output need to know about it.
 
-use super::faults::Counterpart;
+use super::Counterpart;
 use crate::faults::Fault;
 use crate::reader::{BadScenario, Reader};
 

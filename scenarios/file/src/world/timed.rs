@@ -1,8 +1,7 @@
 //! `world = "host-ids"`, `"leases"` and `"machines"`, which share one plan.
 
-use super::faults::Counterpart;
 use super::switch::{Switch, Switches};
-use super::{Read, have_equal_timeouts, needs_beyond, those_that_apply};
+use super::{Counterpart, Read, have_equal_timeouts, needs_beyond, those_that_apply};
 use crate::faults::Fault;
 use crate::reader::Reader;
 use model::checker::plan::{Reductions, TimedPlan};

@@ -1,15 +1,13 @@
 //! Reads the table `[check]`, which defines a state space for the model checker.
 
-use super::{CheckPlan, profiles_of};
+use super::{Read, WorldKind, ballots, cluster, contender, lvm, pool, timed};
+use crate::check::{CheckPlan, profiles_of};
 use crate::extras::Extras;
 use crate::profile::ProfileName;
 use crate::random::Range;
-use crate::reader::{BadScenario, Located, Reader};
+use crate::reader::{Located, Reader};
 use crate::vms::ManagerPlan;
-use crate::world::{WorldKind, ballots, cluster, contender, lvm, pool, timed};
 use model::checker::plan::{Plan, Reductions};
-
-type Read<T> = Result<T, BadScenario>;
 
 impl CheckPlan {
     /// Reads the table `[check]`: the kind of the state space with its faults, and then the keys that all kinds have.

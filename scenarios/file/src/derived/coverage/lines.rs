@@ -1,11 +1,11 @@
 //! Names the lines of a scenario that none of its derived worlds uses. A key counts as unused unless it is listed here.
 
-use super::coverage::Samples;
-use super::tables::{GROUP_KEYS, HOST_KEYS, MANAGER_KEYS};
-use super::{HOSTS_MAX, lockspace_of};
+use super::Samples;
+use crate::derived::HOSTS_MAX;
+use crate::derived::tables::{GROUP_KEYS, HOST_KEYS, MANAGER_KEYS};
 use crate::language::{FAULT, Kind, Role};
 use crate::unused::entries::Entry;
-use crate::world::WorldKind;
+use crate::world::{WorldKind, lockspace_of};
 
 struct Lines<'a> {
     worlds: &'a Samples<'a>,
