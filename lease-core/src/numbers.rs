@@ -220,6 +220,15 @@ pub trait Numbers {
     fn bal(&mut self, bal: &mut Mbal) {
         self.mbal(bal);
     }
+    /// The error that a client will get.
+    #[doc(hidden)]
+    fn refusal(&mut self, _refusal: &mut crate::Refusal) {}
+    /// A whole leader, after its numbers.
+    #[doc(hidden)]
+    fn whole_leader(&mut self, _leader: &mut crate::format::Leader) {}
+    /// A whole block, after its numbers.
+    #[doc(hidden)]
+    fn whole_block(&mut self, _block: &mut crate::format::HostBlock) {}
 }
 
 /// A value that contains numbers which grow.

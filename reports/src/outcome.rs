@@ -82,6 +82,9 @@ pub fn headline_about(judged: &CheckResult, only: Option<Property>) -> String {
             several => format!("Not tested: {} faults or events never happened", several.len()),
         },
         CampaignVerdict::Holds if judged.standing == Expectation::Expected => match (&judged.searched, only) {
+            (Some(_), None) if partial::has_passed_abstract_search(judged) => {
+                "No violation in an abstract search, nor in the small worlds".to_owned()
+            }
             (Some(_), None) => format!("No rule is broken in any of {extent}"),
             (Some(_), Some(property)) => format!("The rule {property} is not broken in any of {extent}"),
             (None, _) => format!("{} in {extent}", nothing_broken(only)),
@@ -237,6 +240,21 @@ pub fn method_line(judged: &CheckResult, profile: ProfileName) -> String {
 #[doc(hidden)]
 pub fn checked_line(profile: ProfileName) -> String {
     format!("This is a model check of {}.\n", simulated(profile))
+}
+
+/// Like [`checked_line`], but says if some hosts have another profile.
+#[doc(hidden)]
+pub fn checked_cluster_line(scenario: &scenarios::Scenario, profile: ProfileName) -> String {
+    let own = scenario
+        .hosts
+        .iter()
+        .map(|host| (&host.label, host.profile.or(host.release.filter(|_| profile.is_sanlock())).unwrap_or(profile)));
+    let first = own.clone().next().map_or(profile, |(_, first)| first);
+    if profile == ProfileName::WithoutLeases || own.clone().all(|(_, own)| own == first) {
+        return checked_line(if profile == ProfileName::WithoutLeases { profile } else { first });
+    }
+    let hosts: Vec<_> = own.map(|(label, own)| format!("{} has {own}", shown(label))).collect();
+    format!("This is a model check of a mixed cluster: {}.\n", hosts.join(", "))
 }
 
 /// Says what a profile stands for, as a noun phrase that ends with its name.

@@ -1,10 +1,13 @@
 //! What a search of the model checker has covered: who has searched, for which rules, in which world, and what that
 //! world leaves out. The terminal, the page and JSON all take it from here.
 
+mod ballot;
 mod derived;
 pub(crate) mod partial;
 mod words;
 
+#[doc(hidden)]
+pub use ballot::{BallotReport, BallotResult};
 #[doc(hidden)]
 pub use derived::{BeyondFile, Derivation, Relation, WorldExtent, WorldSearch};
 
@@ -55,6 +58,9 @@ pub struct Proof {
     /// All searches, if this is the deciding one among the worlds of an ordinary scenario.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub derived: Option<Derivation>,
+    /// The result of `--prove`.
+    #[serde(rename = "proof", skip_serializing_if = "Option::is_none")]
+    pub ballot: Option<BallotReport>,
     /// Whether the search has seen all states, and none has broken a rule.
     #[serde(skip)]
     is_proved: bool,
@@ -82,6 +88,7 @@ impl Proof {
             without_effect: Vec::new(),
             releases: Vec::new(),
             derived: None,
+            ballot: None,
             has_few_orders: false,
             is_proved: judged.verdict == CampaignVerdict::Holds,
             cluster: String::new(),

@@ -53,6 +53,10 @@ pub(crate) struct Arguments {
     /// In derived worlds, search each takeover to its end. That can take minutes and several GiB
     #[arg(long)]
     exhaustive: bool,
+    /// Add an abstract search of the ballot, for the file's 2 to 4 hosts and any number of faults. Three hosts take about
+    /// a minute. Unless it passes, the verdict is undecided
+    #[arg(long, conflicts_with_all = ["root_causes", "serve", "property"])]
+    prove: bool,
     /// The simulated sanlock: sanlock_3_8_5, sanlock_5_1, or hardened, which is sanlock with leaselab's
     /// fixes. By default that of the file, or else hardened. Scenarios without leases take without_leases
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
@@ -279,6 +283,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
                 is_alone,
             )?;
         }
+        if arguments.prove {
+            subject.prove(&mut answer, &search_options, &Progress::of_steps(screen.is_quiet));
+        }
         if !only_sums_up {
             print_answer(&answer, &subject, &again, arguments, screen)?;
         }
@@ -307,7 +314,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let outputs = outputs.describing(&judged, |index| {
         let (profile, trace, again) = &ways_to_repeat[index];
         let account = trace.as_ref().and_then(|trace| Account::of_run(trace, &crate::interrupt::may_go_on).ok());
-        Some(crate::described::failure(&judged[index], *profile, account.as_ref(), again))
+        let of_proof: String = scope.searches[index].ballot.iter().map(|ballot| ballot.lines()).collect();
+        Some(crate::described::failure(&judged[index], *profile, account.as_ref(), again) + &of_proof)
     });
     if let Err(error) = outputs.write_searches(&judged, &steps, &scope) {
         screen.report_write_error(&error);
@@ -446,7 +454,11 @@ fn reproducing_command(scenario: &Scenario, arguments: &Arguments, changes: &Cha
     if let Some(property) = arguments.property {
         command += &format!(" --property {property}");
     }
-    for (flag, is_given) in [(" --beyond-file", arguments.beyond_file), (" --exhaustive", arguments.exhaustive)] {
+    for (flag, is_given) in [
+        (" --beyond-file", arguments.beyond_file),
+        (" --exhaustive", arguments.exhaustive),
+        (" --prove", arguments.prove),
+    ] {
         command.extend(is_given.then_some(flag));
     }
     let Changes { behaviours: Behaviours { with, without }, reductions } = changes;

@@ -28,6 +28,7 @@ pub struct ModelCheck {
     jobs: usize,
     max_bytes: u64,
     derives_worlds: bool,
+    proves: bool,
 }
 
 impl ModelCheck {
@@ -39,6 +40,7 @@ impl ModelCheck {
             jobs: cores(),
             max_bytes: USUAL_BYTES,
             derives_worlds: false,
+            proves: false,
         }
     }
 
@@ -50,6 +52,12 @@ impl ModelCheck {
     /// Also searches the files of a folder that have no `[check]`.
     pub fn derive_worlds(self) -> ModelCheck {
         ModelCheck { derives_worlds: true, ..self }
+    }
+
+    /// Adds an abstract search of the ballot, for the file's hosts and any number of faults, as `check --prove` does. The
+    /// report is green only if that passes, and its warnings then state what was covered and assumed.
+    pub fn prove(self) -> ModelCheck {
+        ModelCheck { proves: true, ..self }
     }
 
     /// Uses so many threads, and at least one. The default is one for each core.
@@ -89,7 +97,7 @@ impl ModelCheck {
                 findings.without_worlds.push(skipped);
                 continue;
             }
-            let answer = subject.search(&options, &Unattended)?;
+            let mut answer = subject.search(&options, &Unattended)?;
             if self.profile.or(scenario.profile).is_none()
                 && profile == ProfileName::Hardened
                 && answer.ruling == Ruling::Holds
@@ -97,6 +105,13 @@ impl ModelCheck {
                 let releases =
                     check::releases::not_proved(&subject, &Invocation::default(), &options, &Unattended, true)?;
                 warnings.extend(releases.iter().map(|release| format!("Only hardened is proved. {release}")));
+            }
+            if self.proves {
+                subject.prove(&mut answer, &options, &Unattended);
+                let is_green = answer.ruling.is_green();
+                warnings.extend(
+                    answer.proof.ballot.iter().filter(|_| is_green).map(|it| it.lines().trim_end().replace('\n', " ")),
+                );
             }
             findings.checked.push(GateCheck::of_search(Subject { scenario, profile }, answer));
         }

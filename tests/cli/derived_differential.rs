@@ -42,7 +42,7 @@ impl Dice {
 }
 
 fn users_file(seed: u64) -> String {
-    let mut dice = Dice(seed << 20 | 1 << 14);
+    let mut dice = Dice(seed << 20 | 1 << 15);
     let (profile, leases) = dice.pick(&[
         ("sanlock_3_8_5", ""),
         ("sanlock_5_1", ""),

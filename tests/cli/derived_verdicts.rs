@@ -238,3 +238,14 @@ fn a_setting_that_no_world_has_is_not_searched() {
     let text = run(&with_case("lvm-one-id"), "check my.toml --property I-LV", 0);
     assert!(text.starts_with("No violation, but the search leaves out two owners"), "{text}");
 }
+
+#[test]
+fn a_split_brain_that_only_the_test_of_recovery_causes_qualifies_the_verdict() {
+    let folder = folder("derived-healing");
+    let text = "cluster.hosts = 2\nlockspace = [{ leases = 'caw' }]\nfaults.power-loss = { every = '200s' }\n";
+    for heals in [true, false] {
+        std::fs::write(folder.join("my.toml"), format!("{text}run.heal = {heals}")).unwrap();
+        let checked = Checked::of(&folder, "my.toml --profile sanlock_5_1");
+        assert_eq!((checked.status, checked.first_lines().contains("`heal`")), (0, heals), "{}", checked.text);
+    }
+}

@@ -66,6 +66,7 @@ mod own_files;
 mod own_gate;
 mod pages;
 mod proofs;
+mod prove;
 mod quiet_panics;
 mod real_cluster;
 mod real_reports;

@@ -214,7 +214,7 @@ fn check_counts_the_states_of_a_world_that_holds() {
         "check check-ballots-2",
         expect![[r#"
             status 0
-            No rule is broken in any of 28,868 states.
+            No rule is broken in any of 28,720 states.
             This is a model check of a repaired sanlock that only leaselab has (hardened).
             The model checker stateright has tried every possible order of events. Here, 2
             hosts ask for one lease, any number of times. They choose its owner by Disk
@@ -229,7 +229,7 @@ fn check_counts_the_states_of_a_world_that_holds() {
               leaselab check check-ballots-2 --profile sanlock_3_8_5
             The model of sanlock 5.1.1 breaks a rule here (ballot broken):
               leaselab check check-ballots-2 --profile sanlock_5_1
-            check-ballots-2 (hardened): complete: no violation in any of 28868 states
+            check-ballots-2 (hardened): complete: no violation in any of 28720 states
         "#]],
     );
 }
@@ -265,7 +265,7 @@ fn check_explains_a_violation() {
             Again: leaselab check check-ballots-2-crashes --profile hardened --without own_vote
 
             Of leaselab's fixes to sanlock, this search has switched off own_vote.
-            The model checker stateright has found this counterexample in 1,633 states,
+            The model checker stateright has found this counterexample in 1,408 states,
             checking I-EX, I-AGREE, I-DUR.
             Bounds of this counterexample's world. Here, 2 hosts ask for one lease, any
             number of times. They choose its owner by Disk Paxos. These faults may happen: a

@@ -2,6 +2,7 @@
 //!
 //! The conditions are here so that they do not clutter the rules. No decision of the engine depends on this file.
 
+use super::ballot::summary::Proposal;
 use super::io::Cx;
 use super::notifications::Notification;
 use crate::Refusal;
@@ -30,8 +31,8 @@ impl Cx<'_> {
     }
 
     /// Marks phase 2 of a ballot if `best`, the vote that it adopts, proposes another owner than this host, `me`.
-    pub(super) fn mark_phase2(&mut self, best: Option<&HostBlock>, me: HostId) {
-        self.covered_if(best.is_some_and(|best| best.inp != me), Coverage::AdoptedOther);
+    pub(super) fn mark_phase2(&mut self, best: Option<Proposal>, me: HostId) {
+        self.covered_if(best.is_some_and(|(owner, ..)| owner != me), Coverage::AdoptedOther);
     }
 
     /// Marks a ballot that was aborted with `why`, if the reason is a block with a higher version of the lease.

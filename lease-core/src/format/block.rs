@@ -182,6 +182,7 @@ impl HostBlock {
         numbers.stamp(self.inp, &mut self.inp3);
         numbers.lver(&mut self.lver);
         numbers.generation(host, &mut self.mode.generation);
+        numbers.whole_block(self);
     }
 }
 

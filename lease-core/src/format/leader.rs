@@ -169,5 +169,6 @@ impl Visit for Leader {
         numbers.stamp(self.owner_id, &mut self.timestamp);
         numbers.generation(self.write_id, &mut self.write_generation);
         numbers.stamp(self.write_id, &mut self.write_timestamp);
+        numbers.whole_leader(self);
     }
 }

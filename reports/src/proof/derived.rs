@@ -4,7 +4,7 @@ use super::{Checker, Proof};
 use crate::account::rule;
 use lease_core::printable::shown;
 use model::history::Property;
-use scenarios::{Scenario, WorldShape};
+use scenarios::{Scenario, WorldKind, WorldShape};
 use serde::Serialize;
 use std::fmt::Write as _;
 use text::number::counted;
@@ -177,6 +177,10 @@ pub struct Derivation {
 }
 
 impl Derivation {
+    pub fn deciding_kind(&self) -> WorldKind {
+        self.searches[self.deciding].shape.kind()
+    }
+
     pub(super) fn table(&self) -> String {
         let mut text = String::new();
         for (title, within_file) in [

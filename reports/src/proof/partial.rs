@@ -1,7 +1,7 @@
 //! Carries the gaps of derived worlds into their [`CheckResult`], so that each headline is qualified. That type can get no
 //! field, so the gaps are situations that the search has not reached.
 
-use super::{Derivation, Relation, WorldExtent};
+use super::{BallotReport, BallotResult, Derivation, Relation, WorldExtent};
 use crate::results::{CampaignVerdict, CheckResult, expected_result};
 use crate::verdict::standing;
 use scenarios::{Expected, ProfileName, Ruling, WorldShape};
@@ -11,6 +11,31 @@ const ALL_FAULTS: &str = "each fault of the file";
 const ANY_FAULT: &str = "any fault of the file";
 const WHOLE_TAKEOVER: &str = "the end of each takeover";
 const WHOLE_WORLDS: &str = "the end of each other small world";
+const PROOF: &str = "the end of the abstract search";
+
+impl BallotReport {
+    /// Adds this result to that of the searches, and returns the ruling of both. A proof never improves a verdict.
+    pub fn amend(&self, judged: &mut CheckResult, ruling: Ruling) -> Ruling {
+        let has_passed = self.result == BallotResult::NoViolation;
+        if !ruling.is_green() {
+            return ruling;
+        }
+        judged.searched.iter_mut().for_each(|searched| _ = searched.reached.insert(PROOF, has_passed));
+        judged.why += match self.result {
+            BallotResult::NoViolation => "; no violation in the abstract search",
+            BallotResult::NotProved => "; the ballot is not proved",
+            BallotResult::NotTried => "; the proof was not tried",
+        };
+        if has_passed {
+            return ruling;
+        }
+        judged.standing = standing(Ruling::Unfinished);
+        if judged.property.is_none() {
+            judged.verdict = CampaignVerdict::Undecided;
+        }
+        Ruling::Unfinished
+    }
+}
 
 impl Derivation {
     /// Turns the result of the deciding world into that of the file.
@@ -61,6 +86,10 @@ fn lacks(judged: &CheckResult, situation: &str) -> bool {
     judged.searched.as_ref().is_some_and(|searched| searched.reached.get(situation) == Some(&false))
 }
 
+pub(crate) fn has_passed_abstract_search(judged: &CheckResult) -> bool {
+    judged.searched.as_ref().is_some_and(|searched| searched.reached.get(PROOF) == Some(&true))
+}
+
 /// Whether `not_exercised` names parts of the file that no world has.
 pub(crate) fn has_unsearched_faults(judged: &CheckResult) -> bool {
     lacks(judged, ALL_FAULTS)
@@ -70,6 +99,9 @@ pub(crate) fn has_unsearched_faults(judged: &CheckResult) -> bool {
 pub(crate) fn headline(judged: &CheckResult) -> Option<String> {
     if lacks(judged, ANY_FAULT) {
         return Some("Not decided: none of the file's faults was searched".to_owned());
+    }
+    if lacks(judged, PROOF) && judged.property.is_none() {
+        return Some("Not decided: the search found no violation, but the ballot is not proved".to_owned());
     }
     let faults = match &judged.not_exercised[..] {
         [one] => format!("the search leaves out {one}"),

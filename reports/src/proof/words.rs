@@ -24,7 +24,11 @@ impl Proof {
 
     /// Returns what must follow the headline at once.
     pub fn first_lines(&self) -> String {
-        self.derived.as_ref().map(super::Derivation::first_lines).unwrap_or_default()
+        self.derived
+            .iter()
+            .map(super::Derivation::first_lines)
+            .chain(self.ballot.iter().map(super::BallotReport::lines))
+            .collect()
     }
 
     /// Returns the paragraphs about a search without a violation: how it went, what it proves, and what it does not.
@@ -94,7 +98,8 @@ impl Proof {
         if self.releases.is_empty() {
             return String::new();
         }
-        let mut text = "The proof is not about a sanlock that you can install.\n".to_owned();
+        let subject = if self.ballot.is_some() { "This result" } else { "The proof" };
+        let mut text = format!("{subject} is not about a sanlock that you can install.\n");
         for release in &self.releases {
             let _ =
                 writeln!(text, "The model of sanlock {} {}:\n  {}", release.version, release.result(), release.command);

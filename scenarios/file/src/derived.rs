@@ -9,6 +9,7 @@
 mod allowed;
 mod asked;
 mod coverage;
+mod provable;
 mod settings;
 mod tables;
 pub mod ticks;

@@ -13,6 +13,7 @@ use crate::invocation::Invocation;
 use model::checker::search::{Order, Stop};
 use reports::account::Account;
 use reports::outcome;
+use reports::proof::BallotResult;
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use reports::searched::Searched;
 use reports::table::short;
@@ -46,7 +47,7 @@ fn proof_text(answer: &Answer, subject: &FileSubject<'_>, detail: Detail) -> Str
     if let Some(sentence) = outcome::never_happened(judged).filter(|it| !answer.proof.first_lines().contains(it)) {
         let _ = writeln!(text, "{sentence}");
     }
-    text += &outcome::checked_line(subject.profile);
+    text += &outcome::checked_cluster_line(subject.scenario, subject.profile);
     text += &answer.proof.first_lines();
     text += &changes_text(subject);
     text += &answer.proof.lines(detail.verbose);
@@ -83,6 +84,9 @@ fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
     let judged = &answer.judged;
     Some(match (&answer.stopped, judged.verdict) {
         (_, CampaignVerdict::NotExercised) => "Correct or remove the lines of the scenario file that have no effect.",
+        _ if answer.proof.ballot.as_ref().is_some_and(|it| it.is_stopped) => {
+            "To finish the abstract search, allow it more with --budget and --max-memory."
+        }
         (Some(Stop::Memory), _) => {
             "To search further, allow more memory with --max-memory. A limit of `ulimit` counts, too."
         }
@@ -91,6 +95,11 @@ fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
         }
         (Some(Stop::States), _) => "To search further, raise or remove `states` under [check] in the scenario file.",
         (Some(_), _) => "To search further, run it again with more time: no --budget, or a longer one.",
+        (None, CampaignVerdict::Undecided)
+            if answer.proof.ballot.as_ref().is_some_and(|it| it.result != BallotResult::NoViolation) =>
+        {
+            "Remove the obstacle to the proof, or leave out --prove for the verdict of the searches alone."
+        }
         (None, _) if answer.proof.derived.is_some() => "Also run `leaselab simulate`, which uses the whole file.",
         (None, CampaignVerdict::Holds) if judged.standing == Expectation::Expected => {
             if !answer.proof.releases.is_empty() || answer.stuck.is_some() || judged.not_exercised.is_empty() {
@@ -113,7 +122,11 @@ fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
 fn violation_text(answer: &Answer, subject: &FileSubject<'_>, invocation: &Invocation, again: &str) -> String {
     let judged = &answer.judged;
     let account = answer.trace().and_then(|trace| Account::of_run(trace, &|| true).ok());
-    let first_lines = outcome::checked_line(subject.profile) + &answer.proof.first_lines();
+    let mut first_lines =
+        outcome::checked_cluster_line(subject.scenario, subject.profile) + &answer.proof.first_lines();
+    if answer.proof.ballot.is_some() && judged.standing == Expectation::Undecided {
+        first_lines += "So the verdict is undecided.\n";
+    }
     let mut text = described::failure_with(judged, &first_lines, account.as_ref(), again) + "\n";
     text += &changes_text(subject);
     if let Some(found) = &answer.found {

@@ -23,10 +23,13 @@ pub(super) fn text(findings: &Findings<'_>, depth: Depth, seconds: u64, is_verbo
     let mut text = format!("GREEN after {seconds} s: {verdicts}.\n");
     let found = if has_no_split_brain(checked) { "no split brain" } else { "nothing unexpected" };
     let _ = writeln!(text, "The test has passed: leaselab saw {found}{}.", work_done(checked));
+    if checked.iter().flat_map(|check| &check.answer).any(|search| search.proof.ballot.is_some()) {
+        text += "The abstract search of the ballot has found no violation for two hosts.\n";
+    }
     text += &accepted_violations(checked);
     if let [one] = &checked[..] {
         text += &if one.answer.is_some() {
-            outcome::checked_line(one.profile)
+            outcome::checked_cluster_line(one.scenario, one.profile)
         } else {
             outcome::engine_line(one.profile, None)
         };

@@ -80,6 +80,8 @@ impl GateCheck<'_> {
                     _ => String::new(),
                 };
                 let words = if scenario.check.is_some() { word(scenario) } else { invocation.words(scenario) };
+                let is_about_proof = only.is_empty() && answer.as_ref().is_some_and(|it| it.proof.ballot.is_some());
+                let only = if is_about_proof { " --prove" } else { &only };
                 format!("leaselab check {words} --profile {profile}{only}{mutant_option}")
             }
             _ if lacks_expected_violation(judged) || self.is_stale() && has_hard_witness => {
@@ -153,6 +155,7 @@ impl GateCheck<'_> {
             return format!("{text}Again: {}\n", self.again());
         }
         described::failure(&self.judged, self.profile, self.account(), &self.again())
+            + &self.answer.iter().flat_map(|it| &it.proof.ballot).map(|it| it.lines()).collect::<String>()
             + &self.known_flaw()
             + &self.circumstances()
             + &self.last_steps()

@@ -5,6 +5,7 @@ mod derived;
 mod file;
 mod memory;
 mod past_expected;
+mod prove;
 pub(crate) mod releases;
 pub(crate) mod search;
 pub(crate) mod spaces;

@@ -4,7 +4,7 @@
 //! A subject that expects violations runs its witnesses, and if it is a user's file, that campaign as well.
 
 use super::checked::{GateCheck, own_tested};
-use super::plan::DEEP_WORLDS;
+use super::plan::{DEEP_WORLDS, PROVED_WORLD};
 use super::plan::{Depth, Generated, SEARCH, Selection, Step, Steps, USUAL_ACTIONS, is_of_user};
 use super::regressions::Regression;
 use super::variation::VariedScenarios;
@@ -579,8 +579,15 @@ impl<'a, 'b> Gate<'a, 'b> {
         let mut answer = self.search(subject, states_max, &options)?;
         // The count in a user's file may be stale, so it must not decide the verdict.
         if answer.stopped == Some(Stop::States) && plan.states.is_none() && is_own(subject.scenario) {
-            answer =
-                self.search(subject, None, &check::SearchOptions { checker: CheckerChoice::Fitting, ..options })?;
+            answer = self.search(
+                subject,
+                None,
+                &check::SearchOptions { checker: CheckerChoice::Fitting, ..options.clone() },
+            )?;
+        }
+        let is_to_be_proved = subject.scenario.name == PROVED_WORLD && !is_own(subject.scenario);
+        if is_to_be_proved && subject.profile == ProfileName::Hardened && self.options.mutant.is_none() {
+            check::FileSubject::new(subject.scenario, subject.profile).prove(&mut answer, &options, self.supervisor);
         }
         // A deliberate bug turns off the reductions that shrink a state space, so a search may reach its limit although
         // nothing is wrong.

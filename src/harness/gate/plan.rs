@@ -46,6 +46,8 @@ const CHEAPER_WITHOUT_LEASE: u64 = 4;
 /// The worlds of Disk Paxos that the deep gate searches to their end or their own bound, although they are large.
 pub(crate) const DEEP_WORLDS: [&str; 4] =
     ["check-ballots-3-one", "check-paxos-2", "check-paxos-3", "check-paxos-3-walks"];
+/// The world for whose two hosts the deep gate also does what `check --prove` adds.
+pub(super) const PROVED_WORLD: &str = "check-paxos-2";
 /// How many seeds are searched for an expected violation, and for a fault that has not fired.
 pub(crate) const SEARCH: u64 = 400;
 

@@ -1,67 +1,57 @@
 //! The mutants of the ballot ([`Mutant`]): deliberate mistakes, switched on to test the checks. The rules in [`super`]
 //! do not refer to them: a mutant changes the blocks that a rule reads, or the result that it returns.
-//! [`crate::engine::acquire`] calls these functions around the rules. Without the feature `mutants`, they change
+//! The acquire and the summaries call these functions around the rules. Without the feature `mutants`, they change
 //! nothing and cost nothing.
 //!
 //! [`super`] explains the fields of a block.
 
+use super::counter::Counter;
 use super::{Ballot, Verdict};
 use crate::Refusal;
 use crate::format::{HostBlock, Leader};
 use crate::mutants::Mutant;
-use crate::numbers::{Mbal, Second};
+use crate::numbers::{HostId, Lver, Mbal, Second};
 use crate::profile::Profile;
 
-/// Returns `mbal`, the first ballot number of an acquire, unless a mutant replaces it by a number that other hosts may
-/// choose, too. `max_mbal` is the largest ballot number in any block.
-pub(in crate::engine) fn first_mbal(profile: &Profile, max_mbal: Mbal, mbal: Mbal) -> Mbal {
-    if profile.mutated(Mutant::BallotNumbersCollide) { Mbal(max_mbal.0 + 1) } else { mbal }
-}
-
-/// Returns the function with which phase 1 reads a block. That is [`HostBlock::read`], unless a mutant ignores the
-/// checksum or falsifies a field, so that a rule of `ballot` does not apply.
-pub(in crate::engine) fn read_in_phase1(
-    profile: Profile,
-    ballot: &Ballot,
-) -> impl Fn(&[u8]) -> Result<HostBlock, Refusal> + use<> {
-    let (lver, mbal) = (ballot.lver, ballot.mbal);
-    move |bytes| {
-        let mut block = read_block(bytes, profile.mutated(Mutant::Phase1IgnoresChecksums))?;
-        // Blocks of earlier versions seem to be of this one.
-        if profile.mutated(Mutant::OldBlocksVote) {
-            block.lver = block.lver.max(lver);
-        }
-        // No block seems to outbid this ballot.
-        if profile.mutated(Mutant::Phase1IgnoresHigherBallot) {
-            block.mbal = block.mbal.min(mbal);
-        }
-        // All votes seem to belong to the same ballot, so phase 1 adopts the first one.
-        if profile.mutated(Mutant::FirstVoteAdopted) {
-            block.bal = block.bal.min(Mbal(1));
-        }
-        Ok(block)
+/// Returns a mutant's first ballot number, given the number in this host's block and the highest of all.
+pub(super) fn first_mbal(
+    profile: &Profile,
+    [own, highest]: [Counter<Mbal>; 2],
+    me: HostId,
+    stride: u64,
+) -> Option<Counter<Mbal>> {
+    if profile.mutated(Mutant::FirstBallotNumberTooLow) {
+        return Some(own.outbid_by(me, stride));
     }
+    profile.mutated(Mutant::BallotNumbersCollide).then(|| Mbal(highest.for_record().0 + 1).into())
 }
 
-/// Returns the function with which phase 2 reads a block. That is [`HostBlock::read`], unless a mutant ignores the
-/// checksum or hides a higher ballot number.
-pub(in crate::engine) fn read_in_phase2(
-    profile: Profile,
-    ballot: &Ballot,
-) -> impl Fn(&[u8]) -> Result<HostBlock, Refusal> + use<> {
-    let mbal = ballot.mbal;
-    move |bytes| {
-        let mut block = read_block(bytes, profile.mutated(Mutant::Phase2IgnoresChecksums))?;
-        if profile.mutated(Mutant::Phase2IgnoresHigherBallot) {
-            block.mbal = block.mbal.min(mbal);
-        }
-        Ok(block)
+/// Reads a block for the ballot with this version and number. That is [`HostBlock::read`], unless a mutant ignores the
+/// checksum or falsifies a field, so that a rule does not apply.
+pub(super) fn read_block(
+    profile: &Profile,
+    is_phase1: bool,
+    (lver, mbal): (Counter<Lver>, Counter<Mbal>),
+    bytes: &[u8],
+) -> Result<HostBlock, Refusal> {
+    let by_phase = |first, second| profile.mutated(if is_phase1 { first } else { second });
+    let mut block = match by_phase(Mutant::Phase1IgnoresChecksums, Mutant::Phase2IgnoresChecksums) {
+        true => HostBlock::peek(bytes).1,
+        false => HostBlock::read(bytes)?,
+    };
+    // Blocks of earlier versions seem to be of this one.
+    if is_phase1 && profile.mutated(Mutant::OldBlocksVote) {
+        block.lver = block.lver.max(lver.for_record());
     }
-}
-
-/// Decodes a block. If `unchecked`, ignores its checksum.
-fn read_block(bytes: &[u8], unchecked: bool) -> Result<HostBlock, Refusal> {
-    if unchecked { Ok(HostBlock::peek(bytes).1) } else { HostBlock::read(bytes) }
+    // No block seems to outbid this ballot.
+    if by_phase(Mutant::Phase1IgnoresHigherBallot, Mutant::Phase2IgnoresHigherBallot) {
+        block.mbal = block.mbal.min(mbal.for_record());
+    }
+    // All votes seem to belong to the same ballot, so phase 1 adopts the first one.
+    if is_phase1 && profile.mutated(Mutant::FirstVoteAdopted) {
+        block.bal = block.bal.min(Mbal(1));
+    }
+    Ok(block)
 }
 
 /// Lets a mutant set RELEASED in the block that phase 2 will write, so that the lease looks released while it is held.

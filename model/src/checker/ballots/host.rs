@@ -13,8 +13,8 @@ use crate::few::SortFew as _;
 use crate::setup::{ResourceIx, Setup};
 use lease_core::Engine;
 use lease_core::api::{
-    Answer, ClientId, EngineEvent, Input, IoResult, Mode, Order, Orders, Output, Place, PreviousRun, ReadData, Request,
-    RequestId, Slot, Task, Terms, WatchdogAnswer, WatchdogMessage, errno,
+    Answer, ClientId, DiskId, EngineEvent, Input, IoResult, Mode, Order, Orders, Output, Place, PreviousRun, ReadData,
+    Request, RequestId, Slot, Task, Terms, WatchdogAnswer, WatchdogMessage, errno,
 };
 use lease_core::format::{DeltaLease, Geometry, HostBlock, Leader, LeaseFormat, Name, Sector, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Numbers, Second, Span, Stamp, Time, Visit};
@@ -28,7 +28,7 @@ const LATER: Time = Time::from_secs(101_000);
 /// The connection of the only client of each host.
 pub(super) const CLIENT: ClientId = ClientId(0);
 /// Its only request.
-const REQUEST: RequestId = RequestId(0);
+pub(super) const REQUEST: RequestId = RequestId(0);
 
 /// The state of one host.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -186,6 +186,8 @@ pub(super) struct Effects {
     /// The version that the client has received for an exclusive hold.
     pub(super) granted: Option<Lver>,
     pub(super) unsafe_share: Option<UnsafeShare>,
+    /// Whether an I/O has another disk or length than its flight stands for, a plain one is aborted, or a reply does not fit the request.
+    pub(super) is_irregular: bool,
     /// All events of the engine.
     pub(super) events: Vec<EngineEvent>,
 }
@@ -206,6 +208,7 @@ pub(super) struct ResourceContext {
     /// The host id of each host in the lockspace.
     pub(super) ids: Vec<HostId>,
     pub(super) format: LeaseFormat,
+    pub(super) client: ClientId,
     /// Whether the reduction `partial_order` is on: idle clients ask, and back-offs end, at once. A read of the area
     /// then samples leader and blocks in one step, unless another host overwrites the leader in between.
     pub(super) eager: bool,
@@ -224,6 +227,8 @@ pub(super) struct ResourceContext {
     /// Whether a long read samples each record at a moment of its own.
     pub(super) reads_in_pieces: bool,
     pub(super) checks_residue: bool,
+    /// Whether engines are cut down to one worker, and [`ResourceContext::settle`] erases anything from them.
+    pub(super) forgets: bool,
     /// Whether blocks on disk are never overwritten by blocks of a lower version, and engines evaluate blocks in the
     /// same step that samples them.
     pub(super) blocks_grow: bool,
@@ -233,8 +238,14 @@ pub(super) struct ResourceContext {
     pub(super) flags_outlive: bool,
 }
 
+/// Returns each host's id in the lockspace of the first resource. `None`: a host is no member of it.
+pub(super) fn host_ids(setup: &Setup) -> Option<Vec<HostId>> {
+    let lockspace = setup.resources.first()?.lockspace;
+    setup.hosts.iter().map(|host| Some(host.memberships.iter().find(|it| it.lockspace == lockspace)?.host_id)).collect()
+}
+
 impl ResourceContext {
-    fn lockspace(&self) -> (Name, Place, Geometry) {
+    pub(super) fn lockspace(&self) -> (Name, Place, Geometry) {
         let resource = &self.setup.resources[usize::from(self.resource.0)];
         let space = &self.setup.lockspaces[usize::from(resource.lockspace.0)];
         (space.name, space.place, space.geometry)
@@ -255,7 +266,7 @@ impl ResourceContext {
     }
 
     /// Returns the io_timeout of a host in the resource's lockspace, in seconds.
-    fn io_timeout(&self, host: u8) -> u32 {
+    pub(super) fn io_timeout(&self, host: u8) -> u32 {
         let space = self.setup.resources[usize::from(self.resource.0)].lockspace;
         let memberships = &self.setup.hosts[usize::from(host)].memberships;
         memberships.iter().find(|member| member.lockspace == space).expect("every host takes part").io_timeout
@@ -333,20 +344,48 @@ impl ResourceContext {
         if length == geometry.align() && !is_in_ballot { Target::Area } else { Target::Blocks }
     }
 
+    fn covers(&self, target: Target, disk: DiskId, length: u64) -> bool {
+        let (place, geometry) = match (target, self.lockspace()) {
+            (Target::Delta(_), (_, place, geometry)) => (place, geometry),
+            _ => (self.place(), self.geometry()),
+        };
+        let sector = u64::from(geometry.sector());
+        disk == place.disk
+            && match target {
+                Target::Sector(_) | Target::Delta(_) => length == sector,
+                Target::Area | Target::Blocks => {
+                    length <= geometry.align()
+                        && self.ids.iter().all(|id| geometry.block_offset(*id) + sector <= length)
+                }
+            }
+    }
+
     /// Returns an engine that has just joined, with its clock at noon. The engine really executes the join. This
-    /// function only takes the place of the disk and the watchdog.
-    pub(super) fn joined_engine(&self, host: u8, generation: Generation) -> Engine {
+    /// function only takes the place of the disk and the watchdog. It finds a record of the previous generation with
+    /// this stamp.
+    pub(super) fn joined_engine(&self, host: u8, generation: Generation, timestamp: Stamp) -> Engine {
+        self.try_join(host, generation, timestamp, &mut |_| ()).expect("nothing is in the way of this join")
+    }
+
+    /// Like [`Self::joined_engine`], but `disturb` may change the result of each I/O. `None`: the join has failed.
+    pub(super) fn try_join(
+        &self,
+        host: u8,
+        generation: Generation,
+        timestamp: Stamp,
+        disturb: &mut dyn FnMut(&mut IoResult),
+    ) -> Option<Engine> {
         let mut config = self.setup.hosts[usize::from(host)].config.clone();
-        // The only client has one request at a time.
-        config.parameters.workers = 1;
-        // Each further attempt of a shared acquire is like the second one, and like a new request.
-        config.parameters.shared_retries = config.parameters.shared_retries.min(1);
-        let mut wdmd_has_answered = !config.parameters.is_watched();
+        if self.forgets {
+            // The only client has one request at a time.
+            config.parameters.workers = 1;
+            // Each further attempt of a shared acquire is like the second one, and like a new request.
+            config.parameters.shared_retries = config.parameters.shared_retries.min(1);
+        }
         let (space, place, geometry) = self.lockspace();
         let (sector_size, space_align) = (geometry.sector(), geometry.align());
-        // The join finds a free record of the previous generation, so it takes the wanted one.
         let previous = Generation(generation.0 - 1);
-        let record = DeltaLease { timestamp: Stamp::FREE, ..self.delta_lease(host, previous) };
+        let record = DeltaLease { timestamp, ..self.delta_lease(host, previous) };
         let mut own_sector = record.sector(&lease_core::format::Bitmap::EMPTY);
         let mut out = Orders::new();
         let mut now = NOON;
@@ -386,7 +425,8 @@ impl ResourceContext {
                         answers
                             .push(Input::IoDone { slot, result: IoResult::Read(ReadData { unit: sector_size, runs }) });
                     }
-                    Output::Write { slot, bytes, .. } => {
+                    Output::Write { slot, bytes, offset, .. } => {
+                        assert!(self.forgets || offset == self.delta_offset(host), "a join writes only its own record");
                         own_sector = bytes;
                         answers.push(Input::IoDone { slot, result: IoResult::Written });
                     }
@@ -394,18 +434,24 @@ impl ResourceContext {
                         let timeout = self.setup.hosts[usize::from(host)].config.parameters.watchdog_fire_timeout;
                         let answer = WatchdogAnswer::Ready { fire_timeout: timeout as u32 };
                         answers.push(Input::Watchdog { lockspace, answer });
-                        wdmd_has_answered = true;
                     }
                     Output::WakeWithin { task, earliest, .. } if task != Task::Main => wake = Some((task, earliest)),
                     Output::Reply { result, .. } => {
-                        assert!(matches!(result, Ok(Answer::Joined { .. })), "nothing is in the way of this join");
+                        result.ok()?;
+                        // The main loop consumes what the join has read. From here on, the space says who is alive.
+                        engine.step(now, Input::Wake { task: Task::Main }, &mut Orders::new());
+                        engine.assume_observed(NOON, &space, []);
                         self.set_to_noon(&mut engine);
-                        return engine;
+                        return Some(engine);
                     }
                     _ => {}
                 }
             }
-            assert!(wdmd_has_answered || !answers.is_empty(), "a join goes on");
+            for answer in &mut answers {
+                if let Input::IoDone { result, .. } = answer {
+                    disturb(result);
+                }
+            }
             match (answers.is_empty(), wake) {
                 (true, Some((task, earliest))) => {
                     now = now.max(earliest);
@@ -427,7 +473,7 @@ impl ResourceContext {
     pub(super) fn joined_host(&self, host: u8, generation: Generation, acquires: Option<u8>) -> BallotHost {
         BallotHost {
             generation,
-            engine: Some(self.joined_engine(host, generation)),
+            engine: Some(self.joined_engine(host, generation, Stamp::FREE)),
             client: Client::Idle,
             acquires,
             wakes: Vec::new(),
@@ -452,6 +498,7 @@ impl ResourceContext {
                     continue;
                 }
                 Order::Abort { slot } => {
+                    effects.is_irregular |= !self.format.is_caw();
                     host.flights.retain(|flight| flight.slot != slot || flight.is_ghost());
                     aborted = Some(slot);
                     continue;
@@ -459,9 +506,11 @@ impl ResourceContext {
                 _ => unreachable!("the engine has no other orders"),
             };
             match output {
-                Output::Read { task, slot, offset, length, .. } => {
+                Output::Read { task, slot, disk, offset, length } => {
                     let is_in_ballot = host.engine.as_ref().is_some_and(|engine| engine.ballots().next().is_some());
-                    let op = match self.read_target(offset, length, is_in_ballot) {
+                    let target = self.read_target(offset, length, is_in_ballot);
+                    effects.is_irregular |= !self.covers(target, disk, length);
+                    let op = match target {
                         target @ (Target::Area | Target::Blocks) if self.reads_in_pieces => {
                             FlightOp::Pieces(target, Vec::new())
                         }
@@ -469,8 +518,9 @@ impl ResourceContext {
                     };
                     host.flights.push(Flight { slot, task, op, late: false });
                 }
-                Output::Write { task, slot, offset, length, bytes, .. } => {
+                Output::Write { task, slot, disk, offset, length, bytes } => {
                     let position = self.position_at(offset);
+                    effects.is_irregular |= !self.covers(Target::Sector(position), disk, length);
                     let sector = Sector::decode(self.kind(position), &bytes, length as u32);
                     let op = FlightOp::Write(position, Box::new(sector), false);
                     host.flights.push(Flight { slot, task, op, late: false });
@@ -480,7 +530,12 @@ impl ResourceContext {
                     host.wakes.push((task, earliest));
                 }
                 Output::NoWake { task } => host.wakes.retain(|(waiting, _)| *waiting != task),
-                Output::Reply { result, .. } => {
+                Output::Reply { id, result } => {
+                    effects.is_irregular |= id != REQUEST
+                        || match host.client {
+                            Client::Acquiring(_) => !matches!(result, Ok(Answer::Acquired { .. }) | Err(_)),
+                            client => client == Client::Idle || client.is_holding(),
+                        };
                     host.client = match (host.client, result) {
                         (Client::Acquiring(Mode::Exclusive) | Client::Upgrading, Ok(Answer::Acquired { lver })) => {
                             effects.granted = Some(lver);
@@ -538,7 +593,7 @@ impl ResourceContext {
                 Client::Upgrading
             }
         };
-        self.feed(host, NOON, Input::Request { id: REQUEST, client: CLIENT, request }, effects);
+        self.feed(host, NOON, Input::Request { id: REQUEST, client: self.client, request }, effects);
     }
 
     /// Whether an idle client asks at once, so that its request is no step of its own. Not where blocks have marks:
@@ -550,7 +605,12 @@ impl ResourceContext {
     /// Lets the client ask for the resource, and counts that against its allowed acquires.
     pub(super) fn ask(&self, host: &mut BallotHost, mode: Mode, effects: &mut Effects) {
         host.client = Client::Acquiring(mode);
-        self.feed(host, NOON, Input::Request { id: REQUEST, client: CLIENT, request: self.acquire(mode) }, effects);
+        self.feed(
+            host,
+            NOON,
+            Input::Request { id: REQUEST, client: self.client, request: self.acquire(mode) },
+            effects,
+        );
         // If the engine has answered at once, it was still busy with an earlier release, so this does not count as an
         // acquire.
         if host.client == Client::Acquiring(mode)
@@ -568,7 +628,12 @@ impl ResourceContext {
     /// Lets the client stop using the resource and release it.
     pub(super) fn release(&self, host: &mut BallotHost, effects: &mut Effects) {
         host.client = Client::Releasing;
-        self.feed(host, NOON, Input::Request { id: REQUEST, client: CLIENT, request: self.release_request() }, effects);
+        self.feed(
+            host,
+            NOON,
+            Input::Request { id: REQUEST, client: self.client, request: self.release_request() },
+            effects,
+        );
     }
 
     /// Completes a step: executes everything that happens at once, lets the engine forget what no longer matters, sets
@@ -586,6 +651,8 @@ impl ResourceContext {
         }
         if let Some(engine) = &mut host.engine {
             self.set_to_noon(engine);
+        }
+        if let Some(engine) = host.engine.as_mut().filter(|_| self.forgets) {
             // A host whose vote stays on disk and overrules the leader gives that version up only after a failed I/O.
             if !(self.writes_fail || self.may_zero || self.flags_outlive) {
                 engine.forget_replaced_votes();

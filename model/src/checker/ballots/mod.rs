@@ -20,6 +20,7 @@
 //! | `parts`, `row` | the parts of a state, and the state as a row of their ids |
 //! | `monitor`, `residue` | the invariants |
 //! | `describe`, `follow` | paths in words, and in the simulator's world |
+//! | `proof` | the thread-modular proof, which shares `host` with these spaces |
 //!
 //! A state is a *row* of ids of *parts*: the hosts, the leader, the blocks, and the *monitor* (or referee), which
 //! remembers what the invariants need. A *place* is an index in the row. A *late* write has timed out or lost its host,
@@ -36,12 +37,15 @@ mod io_faults;
 mod leaders;
 mod monitor;
 mod parts;
+#[doc(hidden)]
+pub mod proof;
 mod renaming;
 mod residue;
 mod row;
 mod second_sharer;
 mod sets;
 mod sharing;
+mod situations;
 mod sizes;
 mod step;
 #[cfg(test)]
@@ -55,11 +59,12 @@ pub use self::row::Row;
 use self::brief::{Brief, VersionsKey};
 use self::canon::Shape;
 use self::host::{BallotHost, Client, Effects, FlightOp, Position, ResourceContext, Target};
-use self::monitor::{Broken, Leases, Monitor};
+use self::monitor::{Broken, Monitor};
 use self::parts::{HostPart, Looks, Offer, Prepared, RefereePart, Scratch, SectorPart, StepKey, Stepped, Versions};
 use self::renaming::Renaming;
 use self::row::Draft;
 use self::sets::Sets;
+use self::situations::Leases;
 use self::sizes::HOSTS;
 use self::turns::Turn;
 use super::faults::{Happened, PlannedFault};
@@ -247,7 +252,7 @@ pub struct Ballots {
     settled: Memo<u64, Stepped>,
     /// The messages of the engine's panics.
     panics: Interner<String>,
-    /// The situations of `monitor::SITUATIONS` that any step has reached, one bit each.
+    /// The situations of `situations::SITUATIONS` that any step has reached, one bit each.
     reached: AtomicU32,
     happened: Happened,
 }
@@ -273,10 +278,7 @@ impl Ballots {
             return Err(format!("a ballot world has 2 or {HOSTS} hosts, found {}", setup.hosts.len()));
         }
         let lockspace = setup.resources[0].lockspace;
-        let host_id_in = |memberships: &[crate::setup::Membership]| {
-            memberships.iter().find(|membership| membership.lockspace == lockspace).map(|membership| membership.host_id)
-        };
-        let ids = setup.hosts.iter().map(|host| host_id_in(&host.memberships)).collect::<Option<Vec<_>>>();
+        let ids = host::host_ids(&setup);
         let ids = ids.ok_or("every host of a ballot world takes part in the lockspace of its resource")?;
         let format = setup.lockspaces[usize::from(lockspace.0)].format;
         plan.check_leases(format, setup.hosts.iter().any(|host| host.config.parameters.is_watched()))
@@ -305,6 +307,8 @@ impl Ballots {
             has_marks,
             reads_in_pieces,
             checks_residue: plan.residue,
+            forgets: true,
+            client: host::CLIENT,
             may_zero: !keeps_blocks
                 || sees_old_ballots
                 || marks_erase_votes
@@ -776,13 +780,13 @@ impl Space for Ballots {
         self.happened.has(fault)
     }
 
-    /// Returns each situation of `monitor::SITUATIONS` that this kind of lease has, and whether a step has reached it.
+    /// Returns each situation of `situations::SITUATIONS` that this kind of lease has, and whether a step has reached it.
     fn reached(&self) -> Vec<(&'static str, bool)> {
         let reached = self.reached.load(Ordering::Relaxed);
         let own = if self.context.format.is_caw() { Leases::Caw } else { Leases::Classic };
         let applies =
             |leases| [own, Leases::Both].contains(&leases) || leases == Leases::Marked && self.context.has_marks;
-        let situations = monitor::SITUATIONS.iter().enumerate().filter(|(_, (_, leases))| applies(*leases));
+        let situations = situations::SITUATIONS.iter().enumerate().filter(|(_, (_, leases))| applies(*leases));
         situations.map(|(index, (name, _))| (*name, reached >> index & 1 == 1)).collect()
     }
 }

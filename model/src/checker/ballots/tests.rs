@@ -51,7 +51,7 @@ fn two_hosts_and_any_number_of_acquires_are_safe() {
     let outcome = decide(&space, Order::DepthFirst);
     assert!(outcome.is_complete());
     assert_eq!(findings(&outcome), []);
-    assert_count(outcome.unique, expect!["4891"]);
+    assert_count(outcome.unique, expect!["4839"]);
     assert_eq!(outcome.owning.several, 0);
     assert!(outcome.owning.hosts[0] > 0 && outcome.owning.hosts[1] > 0, "both come to own it");
     for situation in ["retry after a higher ballot", "adoption of another's value", "abort by a higher version"] {

@@ -7,7 +7,14 @@ use crate::language::Role;
 use crate::scenario::{Command, Scenario};
 use crate::unused::entries::Entry;
 use crate::world::{lockspace_of, those_that_apply};
+use model::checker::allowance::Need;
 use model::setup::Device;
+
+/// Lists of words: whole tables, and for other tables their keys.
+pub(super) struct Covered {
+    pub(super) tables: &'static str,
+    pub(super) keys: &'static [(&'static [&'static str], &'static str)],
+}
 
 /// For each table, the keys that a world or its allowance has, that only choose among the interleavings of a world, or
 /// that `differences` examines.
@@ -32,15 +39,21 @@ const COVERED: [(&[&str], &str); 7] = [
 /// The same for whole tables. Faults and events are compared one by one elsewhere.
 const COVERED_TABLES: &str = "disk faults limits event manager hosted_engine run expect behaviours site incident";
 
+const HEALING: &str = "the failover that `heal` adds";
+
 fn lists(words: &str, key: &str) -> bool {
     words.split(' ').any(|word| word == key)
 }
 
 impl DerivedWorlds<'_> {
     pub(super) fn settings_left_out(&self) -> Vec<&'static str> {
-        let mut all = self.differences();
-        for table in Entry::all_of(&self.file).iter().filter(|table| !lists(COVERED_TABLES, table.row.key)) {
-            let Some((_, covered)) = COVERED.iter().find(|(tables, _)| tables.contains(&table.row.key)) else {
+        [self.differences(), self.keys_outside(&Covered { tables: COVERED_TABLES, keys: &COVERED })].concat()
+    }
+
+    pub(super) fn keys_outside(&self, covered: &Covered) -> Vec<&'static str> {
+        let mut all = Vec::new();
+        for table in Entry::all_of(&self.file).iter().filter(|table| !lists(covered.tables, table.row.key)) {
+            let Some((_, covered)) = covered.keys.iter().find(|(tables, _)| tables.contains(&table.row.key)) else {
                 all.push(table.row.key);
                 continue;
             };
@@ -49,6 +62,19 @@ impl DerivedWorlds<'_> {
             all.extend(stated.map(|entry| entry.row.key).filter(|key| !lists(covered, key)));
         }
         all
+    }
+
+    /// The simulator's test of recovery may silence an owner, which no world within the file does. Names that if a
+    /// contender could then misjudge the owner, because it has just joined or has other timeouts.
+    pub fn risk_of_healing(&self) -> Option<&'static str> {
+        let rejoins = [Need::Crash, Need::DaemonKill, Need::DaemonStall, Need::WdmdStall, Need::Timeout];
+        let joins_late = rejoins.into_iter().any(|need| self.allowance.allows(need))
+            || self.scenario.hosts.iter().any(|host| host.starts != self.scenario.hosts[0].starts);
+        (self.scenario.run.heal && (joins_late || !self.are_alike())).then_some(HEALING)
+    }
+
+    fn are_alike(&self) -> bool {
+        (0..self.scenario.hosts.len()).all(|host| self.settings(host, false) == self.settings(0, false))
     }
 
     /// Names what the worlds lack because they have only some of the file's hosts, leases and volumes.
@@ -70,7 +96,6 @@ impl DerivedWorlds<'_> {
                     || host.device != Device::Exact
                     || host.watchdog != hosts[0].watchdog
             });
-        let are_alike = !any_host(&|host| self.settings(host, false) != self.settings(0, false));
         let has_other_volumes = lvm.volumes.iter().any(|volume| volume.storage != lvm.volumes[0].storage);
         those_that_apply(&[
             (any_host(&|host| self.has_range(host)), "ranges of timeouts"),
@@ -88,9 +113,9 @@ impl DerivedWorlds<'_> {
                 any_host(&|host| (0..hosts.len().min(HOSTS_MAX)).all(|it| release(it) != release(host))),
                 "ballots of further releases",
             ),
-            (scenario.run.heal && has_weak_watchdog, "the failover that `heal` adds"),
+            (scenario.run.heal && has_weak_watchdog, HEALING),
             (lvm.groups.len() > 1, "further volume groups"),
-            (has_other_volumes || !lvm.is_empty() && !are_alike, "volumes on other disks and hosts"),
+            (has_other_volumes || !lvm.is_empty() && !self.are_alike(), "volumes on other disks and hosts"),
             ((self.asked.shared || self.asked.conversions) && has_two_processes, "two sharers on one host"),
             (scenario.hosted.is_some() && self.has_unleased_vm(), "hosted_engine"),
         ])

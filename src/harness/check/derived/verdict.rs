@@ -95,6 +95,9 @@ impl Searches<'_> {
         }
         (all.not_searched, all.unused, all.misses_all_faults) =
             (coverage.not_searched, coverage.unused, coverage.misses_all_faults);
+        if let Some(healing) = self.derived.risk_of_healing().filter(|it| !all.not_searched.contains(it)) {
+            all.not_searched.extend(excluded.is_some_and(Outcome::is_grave).then_some(healing));
+        }
         // Two writers can come from two owners, which those worlds look for.
         if self.file.only.is_some_and(|it| it.rule().is_split_brain) && self.skipped.contains(&WorldShape::Pair(2)) {
             all.not_searched.push("two owners of the underlying lease (I-EX)");

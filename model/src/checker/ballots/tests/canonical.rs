@@ -279,13 +279,13 @@ const TORN: BallotPlan = BallotPlan { acquires: Some(2), late_writes: Some(1), t
 
 #[test]
 fn canonical_states_stand_for_every_state_of_a_small_world() {
-    assert_count(compare_every_state(TORN, Ballots::where_the_last_asks_once), expect!["108219"]);
+    assert_count(compare_every_state(TORN, Ballots::where_the_last_asks_once), expect!["52131"]);
 }
 
 // Walks hardly ever come there.
 #[test]
 fn canonical_states_stand_for_all_that_comes_of_a_vote_that_another_host_decided() {
-    assert_count(compare_every_state(TORN, Ballots::where_another_decided), expect!["30949"]);
+    assert_count(compare_every_state(TORN, Ballots::where_another_decided), expect!["16163"]);
 }
 
 // No block can be damaged here. So a leader that its owner could only free after a damaged block is forgotten, and the
@@ -294,19 +294,19 @@ fn canonical_states_stand_for_all_that_comes_of_a_vote_that_another_host_decided
 fn canonical_states_stand_for_every_state_if_no_write_is_late_enough_to_tear() {
     assert_count(
         compare_every_state(BallotPlan { late_writes: Some(0), ..TORN }, Ballots::where_the_last_asks_once),
-        expect!["3322"],
+        expect!["3284"],
     );
 }
 
 #[test]
 fn canonical_states_stand_for_every_state_of_a_small_world_with_sharers() {
     let plan = BallotPlan { acquires: Some(1), shared: true, conversions: true, ..CALM };
-    assert_count(compare_every_state(plan, |space| space.initial()[0]), expect!["5758"]);
+    assert_count(compare_every_state(plan, |space| space.initial()[0]), expect!["5682"]);
 }
 
 #[test]
 fn canonical_states_stand_for_every_state_if_a_read_fails_or_times_out() {
     let plan = BallotPlan { acquires: Some(2), errors: Some(1), ..CALM };
     let starts = [Ballots::where_the_last_asks_once, Ballots::where_another_decided];
-    assert_count(starts.map(|start| compare_every_state(plan, start)), expect!["[29635, 9650]"]);
+    assert_count(starts.map(|start| compare_every_state(plan, start)), expect!["[21569, 6630]"]);
 }
