@@ -159,7 +159,8 @@ fn a_fault_that_no_world_has_is_in_the_headline_and_the_json() {
         assert!(status == 3 && text.starts_with("Not decided: none of the file's faults"), "{text}");
         assert!(result["verdict"] == "undecided" && result["complete"] == false && result["not_exercised"][0] == fault);
     }
-    let folder = with_text("partial", &format!("{CAW}faults = {{ hang-up = {{}}, power-loss = {{}} }}"));
+    let folder =
+        with_text("partial", &format!("{CAW}run.heal = false\nfaults = {{ hang-up = {{}}, power-loss = {{}} }}"));
     let Checked { status, text, result, .. } = Checked::of(&folder, "my.toml");
     assert!(status == 0 && text.starts_with("No violation, but the search leaves out hang-up."), "{text}");
     assert_eq!(result["complete"], false);

@@ -84,7 +84,7 @@ fn a_takeover_has_the_timeouts_of_the_file_in_any_order_of_hosts() {
 #[test]
 fn an_expectation_hides_no_cut_search_no_other_violation_and_not_its_own_absence() {
     let file = "disk.sector = 4096\nfaults = { torn = {}, power-loss = {} }\nrun.profile = 'sanlock_3_8_5'\nexpect.sanlock_3_8_5.I-AGREE = 0";
-    let text = run(&desk("cut", file), "check all/my.toml --max-memory 8M", 3);
+    let text = run(&desk("cut", file), "check all/my.toml --max-memory 5M", 3);
     assert_has(&text, &["I-AGREE 2 hosts ask once"]);
     assert!(!text.contains("reaches the expected"), "{text}");
     let text = run(&desk("other", &file.replace("I-AGREE", "I-EX")), "check all/my.toml", 0);

@@ -65,14 +65,15 @@ fn its_scenario_or_its_world_is_searched_again() {
 #[test]
 fn it_passes_after_the_fix_or_with_another_symptom() {
     let cases = [
-        ("check", WORLD, "\"own_vote\"", "WrongBallotNumber"),
-        ("simulate", SCENARIO, "'rejoin'", "TwoOwnersOnOneHost"),
+        ("check", WORLD, "\"own_vote\"", "WrongBallotNumber", 0, "found another failure"),
+        // The other failure is a split brain here, which never passes.
+        ("simulate", SCENARIO, "'rejoin'", "TwoOwnersOnOneHost", 1, "The recorded failure was not found"),
     ];
-    for (command, file, flaw, other) in cases.into_iter().take(width(1, 2)) {
+    for (command, file, flaw, other, status, words) in cases.into_iter().take(width(1, 2)) {
         let (folder, trace) = recorded(&format!("passes-{command}"), file, command);
         let trace = spoilt(&trace);
         assert!(!gate(&folder, &trace.replace(flaw, ""), 0).contains("another failure"));
-        assert_has(&gate(&folder, &with_symptom(&trace, &format!("symptom {other}\n")), 0), &["found another failure"]);
+        assert_has(&gate(&folder, &with_symptom(&trace, &format!("symptom {other}\n")), status), &[words]);
     }
 }
 

@@ -1,9 +1,10 @@
 //! Enumerates all that a read can return, up to the abstraction.
 
 use super::board::{Outlook, Owner, Rank, Stage};
-use super::instance::{Instance, canonical};
+use super::instance::{ERRNO_MAX, Instance, canonical};
 use super::lives::Life;
 use super::local::{Frame, Local, SPACING};
+use super::machine::Step;
 use crate::checker::ballots::host::{Position, ResourceContext, Target};
 use lease_core::numbers::{Lver, Mbal};
 
@@ -28,6 +29,8 @@ pub(super) enum Class {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Read {
     Nothing,
+    /// The I/O fails with this number.
+    Errno(u16),
     FreshLeader,
     /// Without a `writer`, it is free. If it `is_rewritten`, it differs from the host's copy in its stamps alone.
     Leader {
@@ -112,14 +115,18 @@ impl Class {
     }
 
     /// Lists the results for a plain instance.
-    pub(super) fn groups(self, plain: &Instance<'_>, target: Option<Target>) -> Vec<Group> {
+    pub(super) fn groups(self, plain: &Instance<'_>, step: Step) -> Vec<Group> {
         let (top, hosts) = (plain.local.top, plain.frame.context.hosts());
         let group = |version, reads| Group { version, life: None, is_late: false, reads };
         let at_any_time = |reads: Vec<Read>| vec![Group { is_late: true, ..group(0, reads.clone()) }, group(0, reads)];
         let single = |reads| vec![group(0, reads)];
         let blocks =
             |is_released| Owner::all(hosts).map(Some).chain([None]).map(move |vote| Read::Block { vote, is_released });
-        match (self, target) {
+        match (self, plain.local.host.target_of(step)) {
+            // A sample could miss the one number that an engine mishandles.
+            _ if matches!(step, Step::Fails(_)) && has_short_history(plain) => {
+                single((1..=ERRNO_MAX as u16).map(Read::Errno).collect())
+            }
             (_, None) => single(vec![Read::Nothing]),
             (Class::Clear(best), _) => single(vec![Read::Clear(best)]),
             (Class::Outbid, _) => {
@@ -163,6 +170,13 @@ impl Class {
             }
         }
     }
+}
+
+/// Holds for a few states at each I/O of the engine: those without an old version, a rejoin or a second I/O.
+fn has_short_history(Instance { local, stock, .. }: &Instance<'_>) -> bool {
+    local.host.flights.len() == 1
+        && stock.rejoined.is_empty()
+        && stock.versions.iter().all(|it| *it == local.top.max(1))
 }
 
 /// Damages each field that is verified: magic, version, `num_hosts`, the two names and the checksum.

@@ -70,7 +70,7 @@ impl<'a> Instances<'a> {
         let (before, hash, mut all) = (locals.all.get(id), locals.all.hash(id), Vec::new());
         let (target, mut dice) = (before.host.target_of(action.step), Dice::of(&(hash, action)));
         let mut repeated: [Repeated; 2 + VARIED_AREAS] = Default::default();
-        for Group { version, life, is_late, reads } in action.class.groups(plain, target) {
+        for Group { version, life, is_late, reads } in action.class.groups(plain, action.step) {
             let count = if target == Some(Target::Blocks) { VARIED_AREAS } else { usize::from(version != 0) };
             // A crash runs no code of the engine.
             let runs_engine = action.step != Step::Crash;
@@ -173,7 +173,10 @@ impl Instance<'_> {
         let result = match step {
             Step::Succeeds(_) => returned.data.take().map_or(IoResult::Written, IoResult::Read),
             Step::EndsShort(_) => IoResult::Short,
-            _ => self.error(),
+            _ => match read {
+                Read::Errno(errno) if self.is_varied() => IoResult::Failed(errno),
+                _ => self.error(),
+            },
         };
         if read == Read::Expired {
             after.host.wait_long();

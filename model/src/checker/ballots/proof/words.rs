@@ -58,7 +58,7 @@ fn found(context: &ResourceContext, version: &str, read: Read) -> Option<String>
         format!("{}host id {}", if owner.is_present { "" } else { "an earlier generation of " }, context.id(owner.host))
     };
     let fixed = match read {
-        Read::Nothing => return None,
+        Read::Nothing | Read::Errno(_) => return None,
         Read::Leader { writer: None, .. } => return Some(format!("a free leader of {version}")),
         Read::Leader { owner, .. } => return Some(format!("a leader of {version} that names {}", name(owner))),
         Read::Block { is_released: true, .. } => return Some(format!("RELEASED for {version}")),
