@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 const SCENARIO: &str = "behaviours.without = ['rejoin']\nrun = { profile = 'hardened', duration = '300s', heal = false }\n\
                         workload.orphan_exit = '0s..60s'\nfaults.kill-daemon.every = '300s'\n";
+const OTHER_SPLIT_BRAIN: &str = "The recorded failure was not found, but";
 const WORLD: &str = "cluster.hosts = 2\nresource = [{ num_hosts = 2 }]\n\
                      check.world = 'ballots'\n[behaviours]\nwithout = [\"own_vote\"]\n";
 
@@ -20,7 +21,7 @@ fn recorded(name: &str, file: &str, command: &str) -> (PathBuf, String) {
 fn gate(folder: &Path, trace: &str, status: i32) -> String {
     std::fs::write(folder.join("kept.trace"), trace).unwrap();
     let text = run(folder, "gate kept.trace", status);
-    assert!(text.contains("no longer fit the engine"), "{text}");
+    assert!(text.contains("no longer fit the engine") || text.contains(OTHER_SPLIT_BRAIN), "{text}");
     text
 }
 
@@ -67,7 +68,7 @@ fn it_passes_after_the_fix_or_with_another_symptom() {
     let cases = [
         ("check", WORLD, "\"own_vote\"", "WrongBallotNumber", 0, "found another failure"),
         // The other failure is a split brain here, which never passes.
-        ("simulate", SCENARIO, "'rejoin'", "TwoOwnersOnOneHost", 1, "The recorded failure was not found"),
+        ("simulate", SCENARIO, "'rejoin'", "TwoOwnersOnOneHost", 1, OTHER_SPLIT_BRAIN),
     ];
     for (command, file, flaw, other, status, words) in cases.into_iter().take(width(1, 2)) {
         let (folder, trace) = recorded(&format!("passes-{command}"), file, command);

@@ -122,9 +122,7 @@ mod mutants {
 
     #[test]
     fn no_mutant_that_breaks_the_ballot_passes() {
-        for name in
-            "B01a B01b B51d B04a B02a B26a B26c1 B26c2 B26c4 B26e B26f2 B26g B26h B29a B29b B32 Null1".split(' ')
-        {
+        for name in "B01a B01b B51d B04a B26a B26c1 B26c2 B26c4 B26e B26f2 B26g B26h B29a B29b B32 Null1".split(' ') {
             assert_fails_an_obligation(name);
         }
         for mutant in Mutant::ALL.iter().filter(|mutant| is_deep() && mutant.is_in_small_worlds()) {

@@ -119,7 +119,7 @@ fn unrepeatable_setting(scenario: &Scenario) -> Option<String> {
         (crate::commands::disks_of(scenario).len() > DISKS_MAX, "a need for more than 16 disks"),
         (mounts == 0 && storages.iter().any(|it| it.kind == StorageKind::Nfs), "NFS without `timeo` and `retrans`"),
         ((0..storages.len()).any(|it| scenario.server(it).is_some()), "`served_by`"),
-        ((0..storages.len()).any(|it| scenario.mount(it).is_some_and(|it| !it.is_plain())), "`server` or `io`"),
+        (!has_plain_mounts(scenario), "`server` or `io`"),
         (mounts > 0 && mounts < storages.len(), "a storage with mount options beside one without"),
         (
             mounts > 0 && (!is_plain || lockspaces.iter().any(|it| it.format.is_caw())),
@@ -149,4 +149,12 @@ fn unrepeatable_setting(scenario: &Scenario) -> Option<String> {
     };
     let name = names.find(is_odd).or_else(|| labels().find(is_odd));
     setting.or(name.map(|name| format!("the name {name:?}. Use ASCII letters, digits and _ . -")))
+}
+
+/// Judges the mounts as the stand-ins of the VMs will have them.
+fn has_plain_mounts(scenario: &Scenario) -> bool {
+    let has_stand_ins = !scenario.vms.is_empty() && scenario.vms.iter().all(|vm| vm.lease.is_some());
+    let replaced = has_stand_ins.then(|| crate::stand_ins::replace_vms(scenario).ok()).flatten();
+    let scenario = replaced.as_ref().unwrap_or(scenario);
+    (0..scenario.storages.len()).all(|it| scenario.mount(it).is_none_or(|it| it.is_plain()))
 }

@@ -21,6 +21,12 @@ pub(crate) fn replace_vms(scenario: &Scenario) -> Result<Scenario, String> {
     if let Some(expect) = file.get_mut("expect").and_then(Value::as_table_mut) {
         expect.retain(|key, _| ["never", "max_downtime", "beyond"].contains(&key));
     }
+    // `io` is a setting of QEMU.
+    for storage in
+        file.get_mut("storage").and_then(Value::as_array_mut).into_iter().flatten().filter_map(Value::as_table_mut)
+    {
+        storage.remove("io");
+    }
     let mut events = file.get("event").and_then(Value::as_array).cloned().unwrap_or_default();
     for moment in events.iter_mut().filter_map(|event| event.get_mut("after")) {
         if moment.as_str() == Some("vm-up") {
