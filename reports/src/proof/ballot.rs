@@ -20,7 +20,7 @@ const FAULTS: [&str; 9] = [
 const ASSUMPTIONS: [&str; 6] = [
     "no living host is taken for dead, and each join gets a new generation",
     "a torn or damaged record is old, new or fails its checksum, and never looks unwritten",
-    "the lease starts newly initialised, and nobody else writes to it or to the host ids",
+    "the lease starts newly initialised, and no other program writes to it or to the host ids",
     "no write lands after its answer or its host's rejoin",
     "clients only acquire and release",
     "the engine only compares and advances its counters, and ignores what the abstraction omits",

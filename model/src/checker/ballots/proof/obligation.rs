@@ -31,7 +31,7 @@ obligations! {
     Succession = "succession", "a version begins only when the owner of the one before has given it up";
     BlocksGrow = "blocks-grow", "a block never falls back to an earlier version, ballot or vote, and a vote keeps RELEASED";
     PromiseFirst = "promise-first", "a host reads the blocks only when its own writes to them have landed or failed";
-    VoteOrigin = "vote-origin", "a vote follows a read that nobody outbids, and copies the highest vote or names its own host";
+    VoteOrigin = "vote-origin", "a vote follows a read without a higher ballot, and copies the highest vote or names its own host";
     LeaderOrigin = "leader-origin", "a leader names an owner that a ballot has chosen";
     OwnNumbers = "own-numbers", "a host keeps only its own ballot numbers, invents no version, and rejoins under the next generation";
     WellFormed = "well-formed", "a host awaits one I/O at a time, reads all blocks, and writes only a well-formed leader or its own block";
