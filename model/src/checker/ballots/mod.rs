@@ -9,7 +9,7 @@
 //!
 //! | module | contents |
 //! |---|---|
-//! | `host` | one host: engine, client, I/O in flight |
+//! | `host`, `join` | one host: engine, client, I/O in flight; how it has joined |
 //! | `step` | the steps of one host |
 //! | `io_faults` | the steps for each fault of the disk |
 //! | `caw` | swaps, and reads in pieces |
@@ -34,6 +34,7 @@ mod describe;
 mod follow;
 mod host;
 mod io_faults;
+mod join;
 mod leaders;
 mod monitor;
 mod parts;
