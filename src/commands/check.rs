@@ -305,17 +305,21 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         if let Some(stuck) = &answer.stuck {
             scope.stuck.extend(stuck.for_json(&answer.judged));
         }
-        ways_to_repeat.push((profile, answer.trace().cloned(), again));
+        ways_to_repeat.push((
+            reports::outcome::checked_cluster_line(scenario, profile),
+            answer.trace().cloned(),
+            again,
+        ));
         judged.push(answer.judged);
     }
 
     scope.skipped = skipped;
     sum_up(&judged, &scenarios, &scope, &run_files, arguments, screen)?;
     let outputs = outputs.describing(&judged, |index| {
-        let (profile, trace, again) = &ways_to_repeat[index];
+        let (method, trace, again) = &ways_to_repeat[index];
         let account = trace.as_ref().and_then(|trace| Account::of_run(trace, &crate::interrupt::may_go_on).ok());
         let of_proof: String = scope.searches[index].ballot.iter().map(|ballot| ballot.lines()).collect();
-        Some(crate::described::failure(&judged[index], *profile, account.as_ref(), again) + &of_proof)
+        Some(crate::described::failure_with(&judged[index], method, account.as_ref(), again) + &of_proof)
     });
     if let Err(error) = outputs.write_searches(&judged, &steps, &scope) {
         screen.report_write_error(&error);

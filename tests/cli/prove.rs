@@ -39,12 +39,18 @@ fn a_bug_that_the_search_misses_leaves_the_verdict_undecided() {
 
 #[test]
 fn a_mixed_cluster_stays_red_and_is_called_mixed() {
-    let (checked, proof) = prove("mixed", include_str!("../data/check/mixed-cluster.toml"), " --profile hardened");
+    let text = include_str!("../data/check/mixed-cluster.toml");
+    let junit = folder("prove-mixed-junit").join("out.xml");
+    let (checked, proof) = prove("mixed", text, &format!(" --profile hardened --junit {}", junit.display()));
     assert_eq!(
         (checked.status, &proof["result"], &proof["failed_step"]["host"]),
         (1, &json!("not_proved"), &json!("B"))
     );
-    assert_has(&checked.text, &["a mixed cluster: A has hardened, B has sanlock_3_8_5"]);
+    let mixed = ["a mixed cluster: A has hardened, B has sanlock_3_8_5"];
+    assert_has(&checked.text, &mixed);
+    assert_has(&std::fs::read_to_string(junit).unwrap(), &mixed);
+    let report = leaselab::ModelCheck::new(text).profile(scenarios::ProfileName::Hardened).run().unwrap();
+    assert_has(&report.to_string(), &mixed);
 }
 
 #[test]

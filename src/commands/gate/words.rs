@@ -154,7 +154,11 @@ impl GateCheck<'_> {
         if let Some(text) = stale::failure(self) {
             return format!("{text}Again: {}\n", self.again());
         }
-        described::failure(&self.judged, self.profile, self.account(), &self.again())
+        let method = match self.answer {
+            Some(_) => outcome::checked_cluster_line(self.scenario, self.profile),
+            None => outcome::method_line(&self.judged, self.profile),
+        };
+        described::failure_with(&self.judged, &method, self.account(), &self.again())
             + &self.answer.iter().flat_map(|it| &it.proof.ballot).map(|it| it.lines()).collect::<String>()
             + &self.known_flaw()
             + &self.circumstances()
