@@ -83,7 +83,7 @@ pub fn headline_about(judged: &CheckResult, only: Option<Property>) -> String {
         },
         CampaignVerdict::Holds if judged.standing == Expectation::Expected => match (&judged.searched, only) {
             (Some(_), None) if partial::has_passed_abstract_search(judged) => {
-                "No violation in an abstract search, nor in the small worlds".to_owned()
+                "No violation in an abstract search, nor in the other searches".to_owned()
             }
             (Some(_), None) => format!("No rule is broken in any of {extent}"),
             (Some(_), Some(property)) => format!("The rule {property} is not broken in any of {extent}"),

@@ -53,8 +53,8 @@ pub(crate) struct Arguments {
     /// In derived worlds, search each takeover to its end. That can take minutes and several GiB
     #[arg(long)]
     exhaustive: bool,
-    /// Add an abstract search of the ballot, for the file's 2 to 4 hosts and any number of faults. Three hosts take about
-    /// a minute. Unless it passes, the verdict is undecided
+    /// Add an abstract search of the ballot, for the file's 2 to 4 hosts and any number of faults. Three hosts take a few
+    /// minutes. Unless it passes, the verdict is undecided
     #[arg(long, conflicts_with_all = ["root_causes", "serve", "property"])]
     prove: bool,
     /// The simulated sanlock: sanlock_3_8_5, sanlock_5_1, or hardened, which is sanlock with leaselab's

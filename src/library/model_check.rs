@@ -104,7 +104,8 @@ impl ModelCheck {
             {
                 let releases =
                     check::releases::not_proved(&subject, &Invocation::default(), &options, &Unattended, true)?;
-                warnings.extend(releases.iter().map(|release| format!("Only hardened is proved. {release}")));
+                warnings
+                    .extend(releases.iter().map(|release| format!("This result is only about hardened. {release}")));
             }
             if self.proves {
                 subject.prove(&mut answer, &options, &Unattended);

@@ -227,8 +227,10 @@ pub(super) struct ResourceContext {
     /// Whether a long read samples each record at a moment of its own.
     pub(super) reads_in_pieces: bool,
     pub(super) checks_residue: bool,
-    /// Whether engines are cut down to one worker, and [`ResourceContext::settle`] erases anything from them.
-    pub(super) forgets: bool,
+    /// Whether engines are cut down to one worker.
+    pub(super) has_one_worker: bool,
+    /// Whether [`ResourceContext::settle`] erases anything from them.
+    pub(super) erases: bool,
     /// Whether blocks on disk are never overwritten by blocks of a lower version, and engines evaluate blocks in the
     /// same step that samples them.
     pub(super) blocks_grow: bool,
@@ -536,7 +538,7 @@ impl ResourceContext {
         if let Some(engine) = &mut host.engine {
             self.set_to_noon(engine);
         }
-        if let Some(engine) = host.engine.as_mut().filter(|_| self.forgets) {
+        if let Some(engine) = host.engine.as_mut().filter(|_| self.erases) {
             // A host whose vote stays on disk and overrules the leader gives that version up only after a failed I/O.
             if !(self.writes_fail || self.may_zero || self.flags_outlive) {
                 engine.forget_replaced_votes();

@@ -40,7 +40,7 @@ impl ResourceContext {
         disturb: &mut dyn FnMut(&mut IoResult),
     ) -> Option<Engine> {
         let mut config = self.setup.hosts[usize::from(host)].config.clone();
-        if self.forgets {
+        if self.has_one_worker {
             // The only client has one request at a time.
             config.parameters.workers = 1;
             // Each further attempt of a shared acquire is like the second one, and like a new request.
@@ -90,7 +90,10 @@ impl ResourceContext {
                             .push(Input::IoDone { slot, result: IoResult::Read(ReadData { unit: sector_size, runs }) });
                     }
                     Output::Write { slot, bytes, offset, .. } => {
-                        assert!(self.forgets || offset == self.delta_offset(host), "a join writes only its own record");
+                        assert!(
+                            self.has_one_worker || offset == self.delta_offset(host),
+                            "a join writes only its own record"
+                        );
                         own_sector = bytes;
                         answers.push(Input::IoDone { slot, result: IoResult::Written });
                     }

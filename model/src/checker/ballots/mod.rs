@@ -15,7 +15,7 @@
 //! | `caw` | swaps, and reads in pieces |
 //! | `turns`, `walker` | the bound on interruptions, and the choices of a random walk |
 //! | `sharing`, `second_sharer` | shared holds and conversions |
-//! | `canon`, `leaders` | which states count as the same |
+//! | `canon`, `leaders`, `erasures` | which states count as the same, and the test of that |
 //! | `sets`, `brief`, `renaming` | the numbers in a state, and how they are replaced |
 //! | `parts`, `row` | the parts of a state, and the state as a row of their ids |
 //! | `monitor`, `residue` | the invariants |
@@ -31,6 +31,7 @@ mod brief;
 mod canon;
 mod caw;
 mod describe;
+mod erasures;
 mod follow;
 mod host;
 mod io_faults;
@@ -308,7 +309,8 @@ impl Ballots {
             has_marks,
             reads_in_pieces,
             checks_residue: plan.residue,
-            forgets: true,
+            has_one_worker: true,
+            erases: true,
             client: host::CLIENT,
             may_zero: !keeps_blocks
                 || sees_old_ballots
@@ -701,6 +703,10 @@ impl Space for Ballots {
         self.each_step(state, &draft, scratch, &mut |action, after, scratch| {
             each(action, Some(self.with_turn(self.row_after(&draft, after, scratch), state.turn, action)));
         });
+    }
+
+    fn test_canonical_states(&self, states: u64) -> Result<(), String> {
+        self.compare_with_twin(states)
     }
 
     fn fingerprint(&self, state: &Row) -> u64 {

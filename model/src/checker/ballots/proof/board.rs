@@ -4,7 +4,7 @@
 use std::ops::{BitOr, Sub};
 
 /// The most hosts that the proof takes.
-pub const HOSTS_MAX: usize = 4;
+pub(super) const HOSTS_MAX: usize = 4;
 
 /// A proposed owner.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]

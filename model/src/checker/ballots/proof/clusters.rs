@@ -17,7 +17,7 @@ use lease_core::numbers::{Generation, Lver, Mbal, Numbers as _, Second, Stamp};
 use std::sync::Arc;
 
 /// The length of one run.
-pub const STEPS_PER_RUN: u64 = 400;
+pub(super) const STEPS_PER_RUN: u64 = 400;
 
 /// The blocks, and then the leader or a single record.
 type Samples = [Option<Arc<[u8]>>; HOSTS_MAX + 1];
@@ -45,7 +45,8 @@ pub(super) fn run(proof @ (locals, _): (&Locals, &Views), number: u64) -> Result
         }
         catching(me, || {
             cluster.advance(me, &mut effects);
-            let checked = observer.check(proof, &cluster.hosts, &cluster.blocks, (me, &std::mem::take(&mut effects)));
+            let effects = std::mem::take(&mut effects);
+            let checked = observer.check(proof, &cluster.hosts, &cluster.blocks, (me, &effects), &|it| it.id(locals));
             checked.map_err(|it| it.at(me, format!("takes step {step} of run {number} of the whole cluster")))
         })?;
     }

@@ -37,11 +37,10 @@ mod views;
 mod words;
 mod work;
 
-pub use self::board::HOSTS_MAX;
-pub use self::clusters::STEPS_PER_RUN;
 pub use self::obligation::{Failure, Obligation};
 pub use self::work::Unproved;
 
+use self::board::HOSTS_MAX;
 use self::fixpoint::Views;
 use self::transitions::Locals;
 use self::work::Workers;
@@ -130,7 +129,8 @@ impl BallotProof {
             reads_fail: true,
             reads_in_pieces: false,
             checks_residue: false,
-            forgets: false,
+            has_one_worker: false,
+            erases: false,
             blocks_grow: false,
             keeps_released: false,
             flags_outlive: false,

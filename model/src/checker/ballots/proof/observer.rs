@@ -9,6 +9,7 @@ use super::transitions::Locals;
 use crate::checker::ballots::host::{BallotHost, Effects, FlightOp, NOON};
 use lease_core::format::HostBlock;
 use lease_core::numbers::{Generation, HostId};
+use std::borrow::Borrow;
 use std::collections::BTreeMap;
 
 #[derive(Clone, Default)]
@@ -23,14 +24,16 @@ pub(super) struct Observer {
 }
 
 impl Observer {
-    /// Checks the cluster after a step of host `actor`.
+    /// Checks the cluster after a step of host `actor`. `id_of` is [`Sighting::id`], perhaps behind a cache.
     pub(super) fn check(
         &mut self,
         (locals, views): (&Locals, &Views),
-        hosts: &[BallotHost],
+        hosts: &[impl Borrow<BallotHost>],
         blocks: &[HostBlock],
         (actor, effects): (u8, &Effects),
+        id_of: &dyn Fn(&Sighting<'_>) -> Result<u32, Obligation>,
     ) -> Result<(), Obligation> {
+        let hosts: &[&BallotHost] = &hosts.iter().map(Borrow::borrow).collect::<Vec<_>>();
         Obligation::Exclusion.require(hosts.iter().filter(|host| host.client.is_holding()).count() <= 1)?;
         Obligation::WellFormed.require(!effects.is_irregular)?;
         for &(lver, id, generation) in &effects.chosen {
@@ -59,7 +62,10 @@ impl Observer {
             };
             let id = match self.ids[me] {
                 Some(id) => id,
-                None => locals.all.id(self.abstracted(&frame, me as u8, host, *own)?),
+                None => {
+                    let won = self.won_by((locals.context.id(me as u8), host.generation));
+                    id_of(&Sighting { me: me as u8, host, own: *own, top, present, won })?
+                }
             };
             self.ids[me] = Some(id);
             Obligation::CrossCheck.require(views.contains(id, Outlook { board, rank }))?;
@@ -67,11 +73,11 @@ impl Observer {
         Ok(())
     }
 
-    fn stage(&mut self, frame: &Frame<'_>, hosts: &[BallotHost], blocks: &[HostBlock], top: u64) -> Stage {
+    fn stage(&mut self, frame: &Frame<'_>, hosts: &[&BallotHost], blocks: &[HostBlock], top: u64) -> Stage {
         let Some(owner) = self.chosen.get(&top).and_then(|(id, generation)| frame.owner(*id, *generation)) else {
             return if top == 0 { Stage::Over } else { Stage::Open };
         };
-        let (host, own) = (&hosts[usize::from(owner.host)], &blocks[usize::from(owner.host)]);
+        let (host, own) = (hosts[usize::from(owner.host)], &blocks[usize::from(owner.host)]);
         if !owner.is_present || host.has_given_up(own, top) || host.flights.iter().any(|flight| flight.frees(top)) {
             self.over = top;
         }
@@ -82,8 +88,26 @@ impl Observer {
         }
     }
 
-    fn abstracted(&self, frame: &Frame<'_>, me: u8, host: &BallotHost, own: HostBlock) -> Result<Local, Obligation> {
-        let (context, mut host) = (frame.context, BallotHost { acquires: None, ..host.clone() });
+    fn won_by(&self, instance: (HostId, Generation)) -> Vec<u64> {
+        self.chosen.iter().filter(|(_, owner)| **owner == instance).map(|(lver, _)| *lver).collect()
+    }
+}
+
+/// All on which the abstract state of one host in a whole cluster depends.
+pub(super) struct Sighting<'a> {
+    pub(super) me: u8,
+    pub(super) host: &'a BallotHost,
+    pub(super) own: HostBlock,
+    pub(super) top: u64,
+    pub(super) present: [Generation; HOSTS_MAX],
+    pub(super) won: Vec<u64>,
+}
+
+impl Sighting<'_> {
+    /// Returns the id of that state.
+    pub(super) fn id(&self, locals: &Locals) -> Result<u32, Obligation> {
+        let Sighting { me, own, top, present, .. } = *self;
+        let (context, mut host) = (&locals.context, BallotHost { acquires: None, ..self.host.clone() });
         context.take(&mut host, me, (Step::LateReadsEnd, NOON), FAILED, &mut Effects::default());
         for flight in &mut host.flights {
             match &mut flight.op {
@@ -94,12 +118,7 @@ impl Observer {
                 FlightOp::Swap(..) => {}
             }
         }
-        let won = self
-            .chosen
-            .iter()
-            .filter(|(_, owner)| **owner == (context.id(me), host.generation))
-            .map(|(lver, _)| *lver)
-            .collect();
-        frame.abstracted(Local { me, host, own, top: self.frame.0, won })
+        let frame = Frame { present, ..Frame::canonical(context) };
+        Ok(locals.all.id(frame.abstracted(Local { me, host, own, top, won: self.won.clone() })?))
     }
 }

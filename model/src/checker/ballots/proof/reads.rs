@@ -29,7 +29,7 @@ pub(super) enum Class {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Read {
     Nothing,
-    /// The I/O fails with this number.
+    /// The I/O fails with this number. Zero: the device is gone.
     Errno(u16),
     FreshLeader,
     /// Without a `writer`, it is free. If it `is_rewritten`, it differs from the host's copy in its stamps alone.
@@ -125,7 +125,7 @@ impl Class {
         match (self, plain.local.host.target_of(step)) {
             // A sample could miss the one number that an engine mishandles.
             _ if matches!(step, Step::Fails(_)) && has_short_history(plain) => {
-                single((1..=ERRNO_MAX as u16).map(Read::Errno).collect())
+                single((0..=ERRNO_MAX as u16).map(Read::Errno).collect())
             }
             (_, None) => single(vec![Read::Nothing]),
             (Class::Clear(best), _) => single(vec![Read::Clear(best)]),
@@ -174,9 +174,7 @@ impl Class {
 
 /// Holds for a few states at each I/O of the engine: those without an old version, a rejoin or a second I/O.
 fn has_short_history(Instance { local, stock, .. }: &Instance<'_>) -> bool {
-    local.host.flights.len() == 1
-        && stock.rejoined.is_empty()
-        && stock.versions.iter().all(|it| *it == local.top.max(1))
+    local.host.flights.len() == 1 && stock.rejoined.is_empty() && stock.versions.iter().all(|it| *it >= local.top)
 }
 
 /// Damages each field that is verified: magic, version, `num_hosts`, the two names and the checksum.

@@ -1,6 +1,7 @@
 mod worlds;
 
-use super::{BallotProof, Obligation, STEPS_PER_RUN, Unproved, Unsupported, clusters};
+use super::clusters::STEPS_PER_RUN;
+use super::{BallotProof, Obligation, Unproved, Unsupported, clusters};
 use crate::checker::plan::BallotPlan;
 use crate::checker::search::{Options, Stop};
 use crate::setup::Setup;
@@ -11,6 +12,7 @@ use std::sync::atomic::AtomicBool;
 
 const ONCE: BallotPlan = BallotPlan { acquires: Some(1), ..BallotPlan::CALM };
 const TWICE: BallotPlan = BallotPlan { acquires: Some(2), ..BallotPlan::CALM };
+const TORN: BallotPlan = BallotPlan { crashes: Some(1), late_writes: Some(1), torn_blocks: true, ..ONCE };
 
 fn attempt(setup: Setup, steps: u64, options: &Options) -> (BallotProof, Result<(), Unproved>) {
     let mut proof = BallotProof::new(setup.into()).unwrap();
@@ -38,24 +40,37 @@ fn failed(setup: Setup) -> (u8, Obligation) {
 #[test]
 fn two_hosts_are_proved_and_whole_clusters_stay_within_their_views() {
     let proof = proved(Setup::contenders(2, Profile::HARDENED), 100_000);
-    worlds::compare(&proof, BallotPlan::CALM);
-    worlds::compare(&proof, BallotPlan { crashes: Some(1), late_writes: Some(1), ..ONCE });
+    worlds::compare(&proof, BallotPlan::CALM, None);
+    worlds::compare(&proof, BallotPlan { crashes: Some(1), late_writes: Some(1), ..ONCE }, None);
+}
+
+/// These worlds contain the other complete ones of two hosts in the catalogue.
+#[test]
+#[ignore = "takes minutes; .ci/run --long runs it"]
+fn large_worlds_of_two_hosts_stay_within_the_views() {
+    let proof = proved(Setup::contenders(2, Profile::HARDENED), 1_000_000);
+    for plan in [
+        BallotPlan { crashes: None, ..BallotPlan::CALM },
+        BallotPlan { late_writes: None, ..TWICE },
+        BallotPlan { errors: Some(2), ..TWICE },
+        BallotPlan { errors: Some(1), residue: true, ..TWICE },
+        BallotPlan { errors: Some(1), crashes: Some(1), residue: true, ..ONCE },
+        BallotPlan { crashes: None, late_writes: None, ..TORN },
+        BallotPlan { acquires: None, ..TORN },
+        BallotPlan { acquires: Some(2), late_writes: Some(2), ..TORN },
+    ] {
+        worlds::compare(&proof, plan, None);
+    }
 }
 
 #[test]
 #[ignore = "takes minutes; .ci/run --long runs it"]
 fn three_hosts_are_proved_and_whole_clusters_stay_within_their_views() {
-    worlds::compare(&proved(Setup::contenders(3, Profile::HARDENED), 10_000_000), ONCE);
-}
-
-#[test]
-#[ignore = "takes minutes; .ci/run --long runs it"]
-fn large_worlds_of_two_hosts_stay_within_the_views() {
-    let proof = proved(Setup::contenders(2, Profile::HARDENED), 1_000_000);
-    worlds::compare(&proof, BallotPlan { crashes: None, ..BallotPlan::CALM });
-    worlds::compare(&proof, BallotPlan { late_writes: None, ..TWICE });
-    worlds::compare(&proof, BallotPlan { errors: Some(2), ..TWICE });
-    worlds::compare(&proof, BallotPlan { crashes: Some(1), late_writes: Some(1), torn_blocks: true, ..TWICE });
+    let proof = proved(Setup::contenders(3, Profile::HARDENED), 10_000_000);
+    worlds::compare(&proof, TORN, Some(1));
+    for plan in [BallotPlan { crashes: Some(1), ..ONCE }, TWICE, BallotPlan { late_writes: Some(1), ..ONCE }] {
+        worlds::compare(&proof, plan, None);
+    }
 }
 
 #[test]

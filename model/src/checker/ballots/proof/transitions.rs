@@ -174,6 +174,7 @@ impl Instance<'_> {
             Step::Succeeds(_) => returned.data.take().map_or(IoResult::Written, IoResult::Read),
             Step::EndsShort(_) => IoResult::Short,
             _ => match read {
+                Read::Errno(0) if self.is_varied() => IoResult::NoDevice,
                 Read::Errno(errno) if self.is_varied() => IoResult::Failed(errno),
                 _ => self.error(),
             },

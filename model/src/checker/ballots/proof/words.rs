@@ -19,7 +19,10 @@ pub(super) fn step(context: &ResourceContext, local: &Local, step: Step, (versio
             .host
             .awaited_by(at)
             .map_or("ends a wait".to_owned(), |at| format!("times out in its {}", io(at as u8))),
-        Step::Fails(at) => format!("gets an error for its {}", io(at)),
+        Step::Fails(at) => match read {
+            Read::Errno(errno @ 1..) => format!("gets error {errno} for its {}", io(at)),
+            _ => format!("gets an error for its {}", io(at)),
+        },
         Step::EndsShort(at) => format!("gets a short transfer for its {}", io(at)),
         Step::Succeeds(at) => {
             let version = if version == local.top { "the highest version" } else { "an old version" };

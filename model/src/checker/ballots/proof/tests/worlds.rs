@@ -4,13 +4,17 @@ use crate::checker::Space as _;
 use crate::checker::ballots::host::{BallotHost, Effects, NOON, Position};
 use crate::checker::ballots::proof::BallotProof;
 use crate::checker::ballots::proof::bystanders::Renewals;
-use crate::checker::ballots::proof::observer::Observer;
-use crate::checker::ballots::{BLOCKS, Ballots, LEADER, NO_PART, PARTS, REFEREE, Scratch};
-use crate::checker::intern::content_hash;
-use crate::checker::plan::BallotPlan;
+use crate::checker::ballots::proof::observer::{Observer, Sighting};
+use crate::checker::ballots::turns::Turn;
+use crate::checker::ballots::{BLOCKS, Ballots, LEADER, NO_PART, PARTS, REFEREE, Row, Scratch};
+use crate::checker::intern::{ById, Memo, content_hash};
+use crate::checker::plan::{BallotOptions, BallotPlan};
+use crate::checker::search::{Options, explore};
+use crate::checker::table::Table;
 use lease_core::format::{HostBlock, Leader, Sector};
 use lease_core::numbers::{Lver, Mbal, Numbers, Visit as _};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
+use std::sync::atomic::AtomicBool;
 
 /// The checker's versions begin at 1, and it keeps the first round of ballot numbers for ranks.
 struct Shift(u64);
@@ -55,48 +59,66 @@ fn after_renewal(raw: &Ballots, id: u32) -> BallotHost {
     host
 }
 
+fn at_turn(mut row: Row, turn: Turn) -> Row {
+    row.turn = turn;
+    row
+}
+
 /// Searches a world with true numbers and whole engines, and looks up the views of each state. Of the states that the
 /// checker would merge, it expands the first.
-pub(super) fn compare(proof: &BallotProof, plan: BallotPlan) {
-    let [mut raw, world] = [(); 2].map(|()| Ballots::new(proof.locals.context.setup.clone(), plan).unwrap());
-    (raw.context.forgets, raw.context.client) = (false, proof.locals.context.client);
+pub(super) fn compare(proof: &BallotProof, plan: BallotPlan, interruptions: Option<u8>) {
+    let (setup, options) = (&proof.locals.context.setup, BallotOptions { interruptions, ..BallotOptions::default() });
+    let [mut raw, world] = [(); 2].map(|()| Ballots::with_options(setup.clone(), plan, options).unwrap());
+    (raw.context.has_one_worker, raw.context.erases, raw.context.client) = (false, false, proof.locals.context.client);
     let mut start = raw.initial()[0].parts;
     start[LEADER] = raw.intern_sector(Position::Leader, Sector::Leader(raw.context.fresh_leader()));
-    let mut left = VecDeque::from([(start, Observer::default(), [HostBlock::default(); 3])]);
-    let (mut seen, mut merged, mut carry) = (BTreeSet::new(), BTreeSet::new(), BTreeMap::new());
-    let mut renewed = BTreeMap::new();
+    let mut left = VecDeque::from([(start, Turn::default(), Observer::default(), [HostBlock::default(); 3])]);
+    let (seen, merged, carry, renewed, ids) = (Table::new(), Table::new(), Memo::new(), ById::new(), Memo::new());
+    let is_new = |table: &Table<()>, fingerprint| table.insert_or(fingerprint, || (), |_| ()).is_none();
     let (scratch, other) = (&mut Scratch::new(), &mut Scratch::new());
-    while let Some((parts, observer, blocks)) = left.pop_front() {
-        raw.each_step(&raw.as_it_is(parts), &raw.draft(&parts), scratch, &mut |action, after, scratch| {
-            if !seen.insert(content_hash(after)) {
-                return;
-            }
-            let (me, mut observer, mut blocks) = (usize::from(action.host), observer.clone(), blocks);
-            // A damaged block counts as unchanged.
-            if let Sector::HostBlock(block) = raw.sectors.get(after[BLOCKS + me]).sector {
-                blocks[me] = block;
-            }
-            let looks = raw.looks(&raw.hosts.get(parts[me]).host, action.kind);
-            let effects =
-                raw.effects.get(raw.step_result(&parts, action.host, action.kind, looks, scratch).effects.into());
-            let hosts: Vec<_> = after[..raw.host_count()]
-                .iter()
-                .map(|id| renewed.entry(*id).or_insert_with(|| after_renewal(&raw, *id)).clone())
-                .collect();
-            let checked = observer.check((&proof.locals, &proof.views), &hosts, &blocks, (action.host, effects));
-            assert_eq!(checked, Ok(()), "{action:?} leads to\n{}", raw.describe_state(&raw.as_it_is(*after)));
-            let shift = if blocks.iter().any(|block| block.mbal != Mbal(0)) { raw.context.stride } else { 0 };
-            let copy: [u32; PARTS] = std::array::from_fn(|place| match after[place] {
-                NO_PART => NO_PART,
-                part => *carry
-                    .entry((place, part, shift))
-                    .or_insert_with(|| carried(&raw, &world, place, part, &mut Shift(shift))),
-            });
-            if merged.insert(world.row_after(&world.draft(&copy), &copy, other).fingerprint()) {
-                left.push_back((*after, observer, blocks));
-            }
-        });
+    while let Some((parts, turn, observer, blocks)) = left.pop_front() {
+        raw.each_step(
+            &at_turn(raw.as_it_is(parts), turn),
+            &raw.draft(&parts),
+            scratch,
+            &mut |action, after, scratch| {
+                let turn = raw.with_turn(raw.as_it_is(*after), turn, action).turn;
+                if !is_new(&seen, content_hash(&(after, turn.bits()))) {
+                    return;
+                }
+                let (me, mut observer, mut blocks) = (usize::from(action.host), observer.clone(), blocks);
+                // A damaged block counts as unchanged.
+                if let Sector::HostBlock(block) = raw.sectors.get(after[BLOCKS + me]).sector {
+                    blocks[me] = block;
+                }
+                let looks = raw.looks(&raw.hosts.get(parts[me]).host, action.kind);
+                let effects =
+                    raw.effects.get(raw.step_result(&parts, action.host, action.kind, looks, scratch).effects.into());
+                let hosts = after[..raw.host_count()].iter().map(|id| renewed.get_or(*id, || after_renewal(&raw, *id)));
+                let id_of = |it: &Sighting<'_>| {
+                    let key = (after[usize::from(it.me)], it.own, it.top, it.present, it.won.clone());
+                    Ok(ids.get_or(key, |_| it.id(&proof.locals).unwrap()))
+                };
+                let (hosts, step) = (hosts.collect::<Vec<_>>(), (action.host, effects));
+                let checked = observer.check((&proof.locals, &proof.views), &hosts, &blocks, step, &id_of);
+                assert_eq!(checked, Ok(()), "{action:?} leads to\n{}", raw.describe_state(&raw.as_it_is(*after)));
+                let shift = if blocks.iter().any(|block| block.mbal != Mbal(0)) { raw.context.stride } else { 0 };
+                let copy: [u32; PARTS] = std::array::from_fn(|place| match after[place] {
+                    NO_PART => NO_PART,
+                    part => {
+                        carry.get_or((place, part, shift), |_| carried(&raw, &world, place, part, &mut Shift(shift)))
+                    }
+                });
+                if is_new(&merged, at_turn(world.row_after(&world.draft(&copy), &copy, other), turn).fingerprint()) {
+                    left.push_back((*after, turn, observer, blocks));
+                }
+            },
+        );
     }
     println!("{} states, {} after merging: {plan:?}", seen.len(), merged.len());
-    assert!(merged.len() > 1_000, "the world is trivial");
+    // Too eager a merge would leave states out. It would do so in the small worlds, too.
+    if merged.len() < 3_000_000 {
+        let own = explore(&world, &Options::default(), &|_| (), &AtomicBool::new(false)).unique;
+        assert!(100 * merged.len() as u64 >= 95 * own, "the checker has {own} states");
+    }
 }
