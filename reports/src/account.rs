@@ -116,7 +116,7 @@ pub struct Account {
     pub facts: Vec<Fact>,
     /// The states of the hosts in the time that `facts` covers.
     pub spans: Vec<Span>,
-    /// The torn, late and failed I/Os of the daemons in that time.
+    /// The odd I/Os of the daemons in that time.
     pub odd_ios: Vec<OddIo>,
     /// What has taken the run beyond the fault model before its violation.
     pub broken_assumption: Option<BrokenAssumption>,
@@ -299,6 +299,8 @@ impl Account {
             Oddity::Torn => "torn",
             Oddity::Late => "late I/O",
             Oddity::Failed => "failed I/O",
+            Oddity::Misdirected => "misdirect",
+            Oddity::Corrupted => "rot",
         });
         let of_hosts = self.facts.iter().filter(|fact| fact.is_fault() && fact.at <= end).map(|fact| match fact.kind {
             Kind::PowerLost => "power-loss",

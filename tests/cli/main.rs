@@ -1,6 +1,7 @@
 //! Tests the program `leaselab` as users run it, and the manual that describes it.
 
 mod accepted;
+mod accounts;
 mod advice;
 mod anonymise;
 mod assumptions;

@@ -247,7 +247,7 @@ fn check_explains_a_violation() {
 
               1. 1:50  Host A voted for itself (as it was before it rejoined) as the owner
                        of version 1, and won. It sent the result to the owner record, but
-                       that write was delayed.
+                       that write never arrived there.
               2. 1:50  Host A lost power.
               3. 2:10  Host A joined again with host id 1.
               4. 3:18  Host A began another ballot, and erased its vote for itself (as it

@@ -171,8 +171,14 @@ impl<'a> Recorder<'a> {
             self.setup.record_text(written.place.0, written.place.1, written.length, &written.bytes)
         });
         let late = if content.late { " (a late write)" } else { "" };
+        // The later part of a torn write may begin at another sector than the write.
+        let is_misdirected = content
+            .written
+            .as_ref()
+            .is_some_and(|written| !(written.place.1..written.place.1 + written.length).contains(&place.1));
         let text = match (content.host, content.intact) {
             (-1, _) => format!("{intended} (edited directly)"),
+            _ if is_misdirected => format!("overwritten by a misdirected write{late}: {intended}"),
             (_, true) => format!("{intended}{late}"),
             (_, false) => format!("damaged{late}; to be written was: {intended}"),
         };

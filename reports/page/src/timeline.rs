@@ -27,10 +27,12 @@ const FAULTS: [(State, &str); 4] = [
 ];
 
 /// The odd I/Os that a host's lane marks, each with its CSS class and its label.
-const ODDITIES: [(Oddity, &str, &str); 3] = [
+const ODDITIES: [(Oddity, &str, &str); 5] = [
     (Oddity::Late, "late", "late I/O"),
     (Oddity::Failed, "failed", "failed I/O"),
     (Oddity::Torn, "torn", "torn write"),
+    (Oddity::Misdirected, "torn", "misdirected write"),
+    (Oddity::Corrupted, "torn", "corrupted write"),
 ];
 /// A lane has at most one mark of each kind in this share of the window.
 const IO_MARK_WIDTH: f64 = 0.005;
@@ -188,7 +190,8 @@ impl<'a> Timeline<'a> {
         for io in odd_ios.iter().filter(|io| (io.host, io.oddity()) == (host, oddity)) {
             let (from, to) = (seconds(io.from()).max(self.window.from), seconds(io.to).min(self.window.to));
             if from > to
-                || oddity != Oddity::Torn && outages.iter().any(|span| span.from <= io.to && io.from() <= span.to)
+                || matches!(oddity, Oddity::Late | Oddity::Failed)
+                    && outages.iter().any(|span| span.from <= io.to && io.from() <= span.to)
             {
                 continue;
             }

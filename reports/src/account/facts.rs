@@ -24,7 +24,7 @@ pub(crate) enum Kind {
     MinorFault,
     /// The manager concluded that a machine does not run.
     Concluded,
-    /// A write landed late, damaged, or after its daemon had ended.
+    /// A write landed late, damaged, in the wrong place, or after its daemon had ended.
     LateIo,
     /// An I/O failed or was slow, or a renewal failed.
     FailedIo,

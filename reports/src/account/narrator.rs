@@ -13,7 +13,7 @@ use model::pool::{PoolStep, PoolTask};
 use model::setup::{Host, Process, ResourceIx, Setup};
 use model::{Action, Event, Instant};
 use scenarios::Scenario;
-use sim_disk::{Completion, IoId, PathState};
+use sim_disk::{Completion, IoId, Landing, PathState};
 use std::collections::{BTreeMap, BTreeSet};
 use text::number::length;
 
@@ -42,8 +42,10 @@ pub(crate) struct Narrator {
     is_incident: bool,
     /// Whether the run follows the path of a search. Such a run stalls threads only to keep them in order.
     is_search: bool,
-    /// When each write in flight was issued.
-    writes: BTreeMap<(DiskId, IoId), Instant>,
+    /// When each write in flight was issued, and for which byte of its disk.
+    writes: BTreeMap<(DiskId, IoId), (Instant, u64)>,
+    /// How the last write has landed.
+    landing: Option<Landing>,
     /// The last write whose landing has given a fact, and when it landed.
     late_write: Option<(DiskId, IoId, Instant)>,
     /// The writes for which a running daemon no longer waits, each with the words for when it lands.
@@ -87,7 +89,7 @@ impl Narrator {
             self.owes_fault = action.is_fault();
         }
         let fact = match event {
-            Event::Chosen(Action::Sample { .. }) => self.io_fact(names, at, event),
+            Event::Chosen(Action::Sample { .. } | Action::Land { .. }) => self.io_fact(names, at, event),
             Event::Chosen(action) => self.action_fact(names, action),
             Event::Engine { host, event } => self.engine_fact(names, at, *host, event),
             Event::Asked { host, request, .. } => self.request_fact(names, *host, request),
@@ -210,18 +212,20 @@ impl Narrator {
     /// Remembers when each write was issued.
     fn io_fact(&mut self, names: Names<'_>, at: Instant, event: &Event) -> Option<Fact> {
         match event {
-            Event::WriteIssued { disk, io, .. } => {
-                self.writes.insert((*disk, *io), at);
+            Event::WriteIssued { disk, io, offset, .. } => {
+                self.writes.insert((*disk, *io), (at, *offset));
                 self.given_up.remove(&(*disk, *io));
                 None
             }
             Event::Aborted { host, disk, io, .. } => {
                 self.given_up.insert((*disk, *io), "after it was aborted");
-                let role = self.io_role(*host, *disk, self.writes.get(&(*disk, *io)).copied().unwrap_or(at));
+                let role = self.io_role(*host, *disk, self.writes.get(&(*disk, *io)).map_or(at, |(issued, _)| *issued));
                 let fact = Fact::new(Kind::FailedIo, format!("A compare-and-write of {} timed out", names.host(*host)));
                 Some(Fact { role, ..fact }.with_detail("sanlock could not know whether it had reached the disk."))
             }
             Event::ReadIssued { host, disk, io, offset, .. } => {
+                // The last I/O with this number may have been a ghost write, which ends without a completion.
+                self.writes.remove(&(*disk, *io));
                 // Only a compare-and-write lease relies on a single read.
                 let setup = names.0;
                 let is_caw = |lease: &ResourceIx| setup.lockspace(setup.resource(*lease).lockspace).format.is_caw();
@@ -246,11 +250,19 @@ impl Narrator {
                 self.writes.remove(&(*disk, *io));
                 None
             }
-            Event::Landed { host, disk, io, offset, ghost, intact, .. } => {
-                let issued = *self.writes.get(&(*disk, *io))?;
+            Event::Chosen(Action::Land { landing, .. }) => {
+                self.landing = Some(*landing);
+                None
+            }
+            Event::Landed { host, disk, io, offset, length: bytes, ghost, intact } => {
+                let (issued, intended) = *self.writes.get(&(*disk, *io))?;
+                if let Some(Landing::Misdirected { .. }) = self.landing {
+                    return Some(misdirected_fact(names, *host, *disk, [intended, *offset], *bytes));
+                }
                 let age = at.micros_since(issued);
                 let how = match (intact, ghost) {
-                    (false, _) => "in part or damaged".to_owned(),
+                    (false, _) if matches!(self.landing, Some(Landing::Rotten { .. })) => "with a wrong bit".to_owned(),
+                    (false, _) => "only in part".to_owned(),
                     (true, true) => {
                         self.given_up.get(&(*disk, *io)).copied().unwrap_or("after its daemon had ended").to_owned()
                     }
@@ -267,7 +279,7 @@ impl Narrator {
             Event::Completed { host, disk, io, ending, .. } if ending.stray().is_some() => {
                 self.given_up.insert((*disk, *io), "after its answer");
                 let how = if *ending == sim_disk::Ending::WITH_COPY { "succeeded, but a copy" } else { "failed, but" };
-                let text = format!("A write of {} {how} was still on its way", names.host(*host));
+                let text = format!("A write of {} {how} was still in flight", names.host(*host));
                 Some(Fact { role: Role::OddIo, ..Fact::new(Kind::FailedIo, text) })
             }
             Event::Completed { host, disk, io, completion, took, .. } => {
@@ -551,6 +563,17 @@ impl Narrator {
         let lease = names.0.resource_named(lockspace, resource)?;
         Some(host_did(kind, &format!("{what} {}", names.lease(lease)))?.with_subject(Some(Subject::Lease(lease))))
     }
+}
+
+/// Describes a write of so many bytes that was meant for the first offset, and has landed at the second.
+fn misdirected_fact(names: Names<'_>, host: Host, disk: DiskId, offsets: [u64; 2], bytes: u64) -> Fact {
+    let [intended, hit] = offsets.map(|offset| names.0.resource_at(disk, offset));
+    let target = intended.map_or(String::new(), |lease| format!(" to {}", names.lease(lease)));
+    let fact = Fact::new(Kind::LateIo, format!("A write of {}{target} landed in the wrong place", names.host(host)));
+    let [meant, overwritten] = offsets.map(|offset| names.0.place_text(disk, offset, bytes));
+    Fact { role: Role::OddIo, ..fact }
+        .with_subject(hit.or(intended).map(Subject::Lease))
+        .with_detail(format!("It was meant for {meant}, and overwrote {overwritten}."))
 }
 
 /// Describes what the manager has learned or decided about a host.

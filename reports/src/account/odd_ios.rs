@@ -1,4 +1,5 @@
-//! Follows each I/O of the daemons, and keeps the *odd* ones: those that were torn, late, or failed.
+//! Follows each I/O of the daemons, and keeps the *odd* ones: those that were torn, late, misdirected or
+//! corrupted, or failed.
 
 use super::ballots::Moment;
 use super::facts::{Fact, Kind, Role};
@@ -18,6 +19,10 @@ pub enum Oddity {
     Torn,
     Late,
     Failed,
+    /// A write has landed in another place.
+    Misdirected,
+    /// A write has landed with a wrong bit.
+    Corrupted,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -31,11 +36,15 @@ pub struct OddIo {
     pub(super) lease: Option<ResourceIx>,
     /// When the first part of a torn write landed.
     pub(super) torn: Option<Moment>,
+    /// [`Oddity::Misdirected`] or [`Oddity::Corrupted`], if a write has landed so.
+    wrong_landing: Option<Oddity>,
     is_write: bool,
     has_failed: bool,
+    /// Whether a write has stayed in flight after its completion.
+    is_stray: bool,
     /// Whether its daemon has ended before the answer.
     is_cut_off: bool,
-    /// When all of a write had landed.
+    /// When all of a write had landed in its own place.
     pub(super) landed: Option<Instant>,
 }
 
@@ -45,10 +54,11 @@ impl OddIo {
     }
 
     pub fn oddity(&self) -> Oddity {
-        match (self.torn, self.has_failed) {
+        match (self.torn, self.wrong_landing) {
             (Some(_), _) => Oddity::Torn,
-            (None, true) => Oddity::Failed,
-            (None, false) => Oddity::Late,
+            (None, Some(oddity)) => oddity,
+            (None, None) if self.has_failed => Oddity::Failed,
+            (None, None) => Oddity::Late,
         }
     }
 
@@ -57,7 +67,7 @@ impl OddIo {
     }
 
     fn is_odd(&self, now: Instant) -> bool {
-        self.torn.is_some() || self.has_failed || now.micros_since(self.issued.at) >= SLOW
+        self.oddity() != Oddity::Late || now.micros_since(self.issued.at) >= SLOW
     }
 
     /// Returns the step about this I/O. `purpose` names it, if more is known than its lease.
@@ -68,19 +78,24 @@ impl OddIo {
             if self.is_write { format!("A write of {who} to {target}") } else { format!("A read of {target} by {who}") }
         });
         let after = |at: Instant| length(at.micros_since(self.issued.at));
+        let is_slow = self.to.micros_since(self.issued.at) >= SLOW;
+        let failed = if is_slow { format!("failed after {}", after(self.to)) } else { "failed".to_owned() };
         let (text, detail) = match (self.oddity(), self.landed) {
             (Oddity::Torn, Some(at)) => {
                 ("was torn".to_owned(), format!("One part reached the disk now, and the rest after {}.", after(at)))
             }
             (Oddity::Torn, None) if self.to == Instant::NEVER => {
-                ("was torn".to_owned(), "One part reached the disk, and the rest was still on its way.".to_owned())
+                ("was torn".to_owned(), "One part reached the disk, and the rest was still in flight.".to_owned())
             }
             (Oddity::Torn, None) if self.has_failed => {
-                ("was torn".to_owned(), "One part reached the disk, and the write failed.".to_owned())
+                ("was torn".to_owned(), format!("One part reached the disk, and the write {failed}."))
             }
             (Oddity::Torn, None) => ("was torn".to_owned(), "Only one part reached the disk.".to_owned()),
-            (Oddity::Failed, Some(_)) => ("failed".to_owned(), "It had reached the disk all the same.".to_owned()),
-            (Oddity::Failed, None) => ("failed".to_owned(), String::new()),
+            (Oddity::Misdirected, _) => ("landed in the wrong place".to_owned(), String::new()),
+            (Oddity::Corrupted, _) => ("reached the disk with a wrong bit".to_owned(), String::new()),
+            (Oddity::Failed, Some(_)) => (failed, "It had reached the disk all the same.".to_owned()),
+            (Oddity::Failed, None) if self.is_stray => (failed, "It stayed in flight all the same.".to_owned()),
+            (Oddity::Failed, None) => (failed, String::new()),
             (Oddity::Late, _) if self.to == Instant::NEVER || self.is_cut_off => {
                 ("got no answer".to_owned(), String::new())
             }
@@ -96,8 +111,8 @@ impl OddIo {
 pub(super) struct OddIos {
     in_flight: BTreeMap<(DiskId, IoId), OddIo>,
     pub(super) ended: Vec<OddIo>,
-    /// Whether the last landing was that of a part.
-    is_tearing: bool,
+    /// How the last write has landed.
+    landing: Option<Landing>,
 }
 
 impl OddIos {
@@ -114,28 +129,37 @@ impl OddIos {
                         issued: now,
                         lease,
                         torn,
+                        wrong_landing: None,
                         is_write,
                         has_failed: false,
+                        is_stray: false,
                         is_cut_off: false,
                         landed,
                     },
                 );
             }
-            Event::Chosen(Action::Land { landing, .. }) => {
-                self.is_tearing = matches!(landing, Landing::Torn { .. } | Landing::TornTail { .. });
-            }
+            Event::Chosen(Action::Land { landing, .. }) => self.landing = Some(landing),
             Event::Landed { disk, io, ghost, .. } => {
                 let Some(write) = self.in_flight.get_mut(&(disk, io)) else { return };
-                if self.is_tearing {
-                    write.torn.get_or_insert(now);
-                } else {
-                    write.landed = Some(now.at);
-                    if ghost {
-                        self.end((disk, io), now.at, false);
+                match self.landing {
+                    Some(Landing::Torn { .. } | Landing::TornTail { .. }) => {
+                        write.torn.get_or_insert(now);
+                        return;
                     }
+                    Some(Landing::Misdirected { .. }) => write.wrong_landing = Some(Oddity::Misdirected),
+                    Some(Landing::Rotten { .. }) => {
+                        (write.wrong_landing, write.landed) = (Some(Oddity::Corrupted), Some(now.at));
+                    }
+                    _ => write.landed = Some(now.at),
+                }
+                if ghost {
+                    self.cut_off((disk, io), now.at);
                 }
             }
-            Event::Completed { disk, io, ref completion, .. } => {
+            Event::Completed { disk, io, ending, ref completion, .. } => {
+                if let Some(write) = self.in_flight.get_mut(&(disk, io)) {
+                    write.is_stray = ending.stray().is_some();
+                }
                 let has_worked = matches!(
                     completion,
                     Completion::Read(_) | Completion::Written | Completion::Failed(sim_disk::MISCOMPARE)
@@ -150,9 +174,17 @@ impl OddIos {
                 self.in_flight.retain(|_, io| !is_dropped(io));
             }
             Event::Aborted { disk, io, .. } => self.end((disk, io), now.at, true),
-            Event::Vanished { disk, io } => self.end((disk, io), now.at, false),
+            Event::Vanished { disk, io } => self.cut_off((disk, io), now.at),
             _ => {}
         }
+    }
+
+    /// Ends a ghost write, which never completes.
+    fn cut_off(&mut self, number: (DiskId, IoId), to: Instant) {
+        if let Some(write) = self.in_flight.get_mut(&number) {
+            write.is_cut_off = true;
+        }
+        self.end(number, to, false);
     }
 
     fn end(&mut self, number: (DiskId, IoId), to: Instant, has_failed: bool) {

@@ -47,6 +47,7 @@ fn slow_storage(record: &RunRecord, violation: &Violation, names: Names<'_>) -> 
     }
     let renewals =
         record.odd_ios.iter().rev().filter(|io| io.host == host && io.lease.is_none() && io.from() <= violation.at);
+    let renewals = renewals.filter(|io| io.has_held_up_its_host());
     let mut since = violation.at;
     let series = renewals.take_while(|io| io.to.after_micros(EFFECT_MAX) >= std::mem::replace(&mut since, io.from()));
     let (more, first) = series.enumerate().last().filter(|(more, _)| *more > 0)?;

@@ -7,7 +7,7 @@ use lease_core::format::{HostBlock, Leader, SectorKind};
 use lease_core::numbers::{Generation, HostId, Lver, Mbal};
 use model::setup::{Area, Host, ResourceIx, Setup};
 use model::{Action, Event, Instant};
-use sim_disk::{IoId, Landing};
+use sim_disk::{Completion, Ending, IoId, Landing};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The most writes, and the most grants, that are kept of one lease. A version takes five writes if no host competes.
@@ -58,7 +58,7 @@ pub(super) struct Vote {
 pub(super) enum Content {
     Record(Record),
     Block(HostBlock),
-    /// A write has landed only in part.
+    /// A write has landed only in part, or with a wrong bit.
     Damaged,
 }
 
@@ -108,6 +108,22 @@ pub(super) struct Write {
     pub(super) replaced: Option<Stored>,
     /// For a write into the block of another host: the longest pause among that host's last renewals.
     pub(super) silence: Option<(Instant, Instant)>,
+    pub(super) fate: Fate,
+}
+
+/// What has become of a write, apart from the bytes that it has left.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(super) struct Fate {
+    /// When its host received an error for it.
+    pub(super) failed: Option<Moment>,
+    /// From when on nothing more of it could land in its sector. `None`: it is in flight, or has landed as a ghost.
+    pub(super) ended: Option<Moment>,
+    /// Whether it is the duplicate of a write that has succeeded.
+    pub(super) is_copy: bool,
+    /// Whether it has landed after its completion, or after the end of its daemon.
+    pub(super) is_ghost: bool,
+    /// Whether it has landed with a wrong bit.
+    pub(super) is_corrupted: bool,
 }
 
 impl Write {
@@ -127,6 +143,11 @@ impl Write {
 
     pub(super) fn landed(&self) -> Option<Moment> {
         self.stored.map(|stored| stored.landed)
+    }
+
+    /// Whether the write had been issued at a moment, and could still land.
+    pub(super) fn is_in_flight_at(&self, moment: Moment) -> bool {
+        self.issued < moment && [self.landed(), self.fate.ended].into_iter().flatten().all(|end| end > moment)
     }
 
     /// Whether the write has put a vote into a block that was for a later version already.
@@ -189,6 +210,29 @@ impl LeaseLog {
         votes
     }
 
+    /// Returns the position of the write that was issued at a moment, or of its copy if it has one.
+    fn position(&self, issued: Moment) -> Option<usize> {
+        self.writes.iter().rposition(|write| write.issued == issued)
+    }
+
+    /// Notes the completion of the write that was issued at `issued`.
+    fn complete(&mut self, issued: Moment, ending: Ending, has_succeeded: bool, now: Moment) {
+        let Some(at) = self.position(issued) else { return };
+        let write = &mut self.writes[at];
+        if !has_succeeded {
+            write.fate.failed = Some(now);
+        }
+        if ending != Ending::BEFORE_LANDING {
+            write.fate.ended.get_or_insert(now);
+        }
+        // The copy is a write of its own.
+        if ending == Ending::WITH_COPY {
+            let copy =
+                Write { stored: None, replaced: None, fate: Fate { is_copy: true, ..Fate::default() }, ..*write };
+            self.writes.insert(at + 1, copy);
+        }
+    }
+
     /// Notes that the write that was issued at `issued` has landed on `sector`.
     fn land(&mut self, issued: Moment, sector: Sector, is_intact: bool, now: Moment) {
         let Some(write) = self.writes.iter_mut().rfind(|write| (write.issued, write.sector) == (issued, sector)) else {
@@ -213,8 +257,8 @@ impl LeaseLog {
 #[derive(Clone, Debug, Default)]
 pub(in crate::account) struct BallotLog {
     leases: BTreeMap<ResourceIx, LeaseLog>,
-    /// When the last write with each number was issued.
-    issued: BTreeMap<(DiskId, IoId), Moment>,
+    /// For each number whose last I/O was a write to a sector of a ballot: its lease, and when it was issued.
+    issued: BTreeMap<(DiskId, IoId), (ResourceIx, Moment)>,
     /// The compare-and-write that is issued next.
     compares: Option<(DiskId, IoId)>,
     /// How the last write has landed.
@@ -235,25 +279,32 @@ impl BallotLog {
     }
 
     pub(in crate::account) fn follow(&mut self, setup: &Setup, now: Moment, event: &Event) {
+        if let Event::ReadIssued { disk, io, .. } | Event::WriteIssued { disk, io, .. } = *event {
+            self.issued.remove(&(disk, io));
+        }
         match *event {
             Event::Compares { disk, io, .. } => self.compares = Some((disk, io)),
             Event::WriteIssued { host, disk, io, offset, ref bytes, .. } => {
-                self.issued.insert((disk, io), now);
                 let is_compared = self.compares.take() == Some((disk, io));
                 match sector_at(setup, disk, offset) {
                     Some((lease, _)) if is_compared => self.leases.entry(lease).or_default().is_unknown = true,
-                    Some((lease, sector)) => self.add_write(lease, host, sector, bytes, now),
+                    Some((lease, sector)) => {
+                        self.issued.insert((disk, io), (lease, now));
+                        self.add_write(lease, host, sector, bytes, now);
+                    }
                     None => {}
                 }
             }
-            // The copy is a write of its own.
-            Event::Completed { disk, io, ending: sim_disk::Ending::WITH_COPY, .. } => {
-                for log in self.leases.values_mut() {
-                    if let Some(at) =
-                        log.writes.iter().rposition(|write| Some(&write.issued) == self.issued.get(&(disk, io)))
-                    {
-                        log.writes.insert(at + 1, Write { stored: None, replaced: None, ..log.writes[at] });
-                    }
+            Event::Completed { disk, io, ending, ref completion, .. } => {
+                if let Some((lease, issued)) = self.issued.get(&(disk, io))
+                    && let Some(log) = self.leases.get_mut(lease)
+                {
+                    log.complete(*issued, ending, *completion == Completion::Written, now);
+                }
+            }
+            Event::Vanished { disk, io } => {
+                if let Some(fate) = self.fate_mut(disk, io) {
+                    fate.ended.get_or_insert(now);
                 }
             }
             Event::Chosen(Action::Land { landing, .. }) => self.landing = Some(landing),
@@ -269,9 +320,18 @@ impl BallotLog {
                     self.asked.insert(key, now);
                 }
             }
-            Event::Landed { disk, io, offset, length, intact, .. } => {
+            Event::Landed { disk, io, offset, length, ghost, intact, .. } => {
+                let landing = self.landing;
+                if let Some(fate) = self.fate_mut(disk, io) {
+                    fate.is_ghost = ghost;
+                    match landing {
+                        Some(Landing::Misdirected { .. }) => fate.ended = Some(now),
+                        Some(Landing::Rotten { .. }) => fate.is_corrupted = true,
+                        _ => {}
+                    }
+                }
                 // A torn write takes effect when the part with its record lands.
-                let intact = match self.landing {
+                let intact = match landing {
                     Some(Landing::TornTail { bytes }) if bytes >= RECORD_BYTES => return,
                     Some(Landing::Torn { bytes }) if bytes >= RECORD_BYTES => true,
                     _ => intact,
@@ -280,7 +340,7 @@ impl BallotLog {
                 let log = self.leases.entry(lease).or_default();
                 let is_one_sector = length <= u64::from(setup.resource(lease).geometry.sector());
                 match self.issued.get(&(disk, io)) {
-                    Some(issued) if is_one_sector => log.land(*issued, sector, intact, now),
+                    Some((_, issued)) if is_one_sector => log.land(*issued, sector, intact, now),
                     _ => log.is_unknown = true,
                 }
             }
@@ -311,6 +371,14 @@ impl BallotLog {
         }
     }
 
+    /// Returns the fate of the write with this number. `None`: it takes no part in ballots.
+    fn fate_mut(&mut self, disk: DiskId, io: IoId) -> Option<&mut Fate> {
+        let (lease, issued) = self.issued.get(&(disk, io))?;
+        let log = self.leases.get_mut(lease)?;
+        let at = log.position(*issued)?;
+        Some(&mut log.writes[at].fate)
+    }
+
     fn longest_silence(&self, host: Host, now: Instant) -> Option<(Instant, Instant)> {
         let own = self.renewals.iter().filter(|((it, _), _)| *it == host);
         let pauses =
@@ -324,8 +392,18 @@ impl BallotLog {
         let mut voters = self.leases.get(&lease).into_iter().flat_map(|log| &log.ids);
         let other = voters.find(|(voter, id)| **voter != host && sector == Sector::Block(**id));
         let silence = other.and_then(|(other, _)| self.longest_silence(*other, now.at));
-        let mut write =
-            Write { host, sector, content, issued: now, asked, reason: None, stored: None, replaced: None, silence };
+        let mut write = Write {
+            host,
+            sector,
+            content,
+            issued: now,
+            asked,
+            reason: None,
+            stored: None,
+            replaced: None,
+            silence,
+            fate: Fate::default(),
+        };
         if let (Some((version, _)), Some((begun, reason))) = (write.commit(), self.reasons.get(&host))
             && version == *begun
         {

@@ -37,7 +37,7 @@ impl Failure<'_> {
             on_way.extend(own.filter(|io| match io.oddity() {
                 Oddity::Torn => is_affected,
                 Oddity::Late => !is_told_as_late,
-                Oddity::Failed => true,
+                Oddity::Failed | Oddity::Misdirected | Oddity::Corrupted => true,
             }));
             on_way.extend(self.first_failed_renewal(write, record));
             // A host gives up, or falls behind, because of an earlier I/O. A write that is itself late needs no such reason.

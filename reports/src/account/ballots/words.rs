@@ -160,12 +160,25 @@ impl Failure<'_> {
         }
         details.extend(self.found_sentence(commit, voter, version, winner));
         let is_violation = self.flaw != Flaw::Blockade && self.second.is_none() && self.commits.last() == Some(&commit);
-        let is_slow =
-            commit.landed().is_none() || self.losses.iter().any(|(write, _)| *write == commit && write.is_overtaken());
-        if is_slow && !is_violation {
-            details.push("It sent the result to the owner record, but that write was delayed.".to_owned());
+        if !is_violation {
+            details.extend(self.commit_sentence(commit).map(str::to_owned));
         }
         Some(self.step(Kind::Won(version.0), commit.host, commit.issued, text, &details))
+    }
+
+    /// Says why the owner record did not show the result of a ballot. `None`: it did, or a step about the write's fault
+    /// says why not.
+    fn commit_sentence(&self, commit: &Write) -> Option<&'static str> {
+        let is_overtaken = self.losses.iter().any(|(write, _)| *write == commit && write.is_overtaken());
+        if commit.fate.is_copy || commit.fate.failed.is_some() && !is_overtaken {
+            None
+        } else if commit.landed().is_none() && commit.fate.ended.is_some() {
+            Some("It sent the result to the owner record, but that write never arrived there.")
+        } else if commit.landed().is_none() || is_overtaken {
+            Some("It sent the result to the owner record, but that write was delayed.")
+        } else {
+            None
+        }
     }
 
     /// Says why the second owner took the lease for available. `None`: it had a good reason, or it is not known.
@@ -229,7 +242,8 @@ impl Failure<'_> {
     fn late_words(&self, write: &Write) -> Option<String> {
         let (host, age) = (self.names().host(write.host), write.landed()?.at.micros_since(write.issued.at));
         let when = if age < SECOND { "only now".to_owned() } else { format!("{} late", length(age)) };
-        Some(format!("An old write of {host} reached the disk {when}"))
+        let what = if write.fate.is_copy { "A duplicate of an old write" } else { "An old write" };
+        Some(format!("{what} of {host} reached the disk {when}"))
     }
 
     fn record_sentences(&self, write: &Write) -> Option<(String, Vec<String>)> {
@@ -258,7 +272,8 @@ impl Failure<'_> {
         let new = write.stored?.content;
         let mut details = Vec::new();
         let text = if new == Content::Damaged {
-            format!("A write of {host} reached the disk only in part, and destroyed {lost}")
+            let how = if write.fate.is_corrupted { "with a wrong bit" } else { "only in part" };
+            format!("A write of {host} reached the disk {how}, and destroyed {lost}")
         } else if write.is_overtaken() {
             details.extend(self.timeout_sentence(write));
             format!("{}, and erased {lost}", self.late_words(write)?)
@@ -267,7 +282,7 @@ impl Failure<'_> {
         } else if write.is_of_earlier_version() {
             format!("{host:#} repeated an earlier write, and erased {lost}")
         } else if new.block()?.released() {
-            details.extend(self.slow_commit_sentence(write));
+            details.extend(self.unfinished_commit_sentence(write).map(str::to_owned));
             format!("{host:#} gave up, and erased {lost}")
         } else {
             details.push("Disk Paxos demands that a host keeps its vote.".to_owned());
@@ -279,22 +294,26 @@ impl Failure<'_> {
         Some((text, details))
     }
 
-    /// `None`: the write has landed within its host's io_timeout.
+    /// `None`: the write has landed within its host's io_timeout, or its completion or its daemon's end came first.
     fn timeout_sentence(&self, write: &Write) -> Option<String> {
         let memberships = &self.setup.hosts[usize::from(write.host.0)].memberships;
         let timeout = u64::from(memberships.iter().map(|member| member.io_timeout).max()?) * SECOND;
         let is_late = write.landed()?.at.micros_since(write.issued.at) + SECOND > timeout;
-        is_late.then(|| "sanlock gives a write up at its io_timeout, and goes on.".to_owned())
+        (is_late && !write.fate.is_ghost).then(|| "sanlock gives a write up at its io_timeout, and goes on.".to_owned())
     }
 
-    /// Says that a commit of a host was in flight when the host issued `write`. `None`: none of the told ones was.
-    fn slow_commit_sentence(&self, write: &Write) -> Option<String> {
-        let is_in_flight = |commit: &&Write| {
-            commit.host == write.host
-                && commit.issued < write.issued
-                && commit.landed().is_none_or(|landed| landed > write.issued)
-        };
-        self.commits.iter().copied().find(is_in_flight)?;
-        Some("sanlock had stopped waiting for the delayed write, which was still on its way.".to_owned())
+    /// Says what had become of the last told commit of a host when the host issued `write`. `None`: it had landed or
+    /// vanished without an error.
+    fn unfinished_commit_sentence(&self, write: &Write) -> Option<&'static str> {
+        let commit = self.commits.iter().rfind(|commit| commit.host == write.host && commit.issued < write.issued)?;
+        let has_failed = commit.fate.failed.is_some_and(|failed| failed < write.issued);
+        match (has_failed, commit.is_in_flight_at(write.issued) && !commit.fate.is_copy) {
+            (true, true) => Some("Its write to the owner record had failed, but could still land."),
+            (true, false) if commit.asked == write.asked => Some("Its write to the owner record had failed."),
+            (false, true) => {
+                Some("sanlock had stopped waiting for its write to the owner record, which was still in flight.")
+            }
+            _ => None,
+        }
     }
 }
