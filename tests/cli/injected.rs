@@ -35,6 +35,10 @@ fn a_fault_without_effect_gets_its_reason_and_set_mends_that() {
     assert_has(&text, &["The file names no profile", "Faults that took effect in this run: 1 torn."]);
     assert_has(&run(&folder, "replay page.html", 0), &["Faults that took effect in this run: 1 torn."]);
     assert_has(&read(&folder.join("page.html")), &["class='io torn'", "torn write</span>", "version 1 was torn"]);
+    // After the overlap of the finding, host B gets the lease that host C still uses.
+    let page = read(&folder.join("page.html"));
+    assert_eq!(page.matches("class='both further' style='--a:80.79").count(), 2);
+    assert_has(&page, &["Two owners in the small frames, too: host C and host B from 1:21 to 1:26."]);
 }
 
 #[test]

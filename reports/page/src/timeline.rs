@@ -1,9 +1,12 @@
 //! Draws the timeline on the page about a run: a lane for each host, for each VM that matters, and for the manager. A
 //! lane consists of *tracks*, the rows in which spans are drawn as bars and steps as numbered marks.
 
+mod overlaps;
+
 use model::Instant;
 use model::action::HostReport;
 use model::setup::{Host, LockKind, Process};
+use overlaps::Overlap;
 use reports::account::{Account, Clock, Fact, Names, Oddity, Period, Phrase, Span, State, Subject};
 use text::html;
 use text::html::timeline::Window;
@@ -18,6 +21,8 @@ const MARK_WIDTHS: [f64; 2] = [0.042, 0.09];
 const MARKS_IN_TRACK: usize = 11;
 /// A name of more columns stands above its lane, not beside it.
 const BESIDE_MAX: usize = 16;
+/// The key names so many of the overlaps that have no labelled frame.
+const OVERLAPS_NAMED: usize = 3;
 /// The faults that a host's lane shows, each with its label.
 const FAULTS: [(State, &str); 4] = [
     (State::NoStorage, "no storage"),
@@ -85,7 +90,8 @@ impl<'a> Timeline<'a> {
         let names = hosts.clone().map(|host| self.names.host(host));
         let names = names.chain(machines.iter().map(|machine| self.names.subject(*machine)));
         let longest = names.map(|name| text::wrap::width(&name.to_string())).max().unwrap_or(0);
-        let mut hosts = hosts.enumerate().map(|(index, host)| self.host_lane(host, subject, index == 0));
+        let further = subject.map_or(Vec::new(), |subject| self.further_overlaps(subject, &drawn_hosts));
+        let mut hosts = hosts.enumerate().map(|(index, host)| self.host_lane(host, subject, &further, index == 0));
         // The first two hosts are those that overlap.
         let pair = finding.overlap.map(|overlap| self.frame_overlap(overlap, hosts.by_ref().take(2).collect()));
         let lanes =
@@ -125,12 +131,74 @@ impl<'a> Timeline<'a> {
         section(
             &title,
             html!(
-                "{}<p class='key below'>{}<span><i class='sw gone'></i>fault or downtime</span> <span>{}{}</span></p>",
+                "{}<p class='key below'>{}<span><i class='sw gone'></i>fault or downtime</span> <span>{}{}{}</span></p>",
                 drawn,
                 key.collect::<Html>(),
                 if finding.steps.is_empty() { "" } else { "The numbers are the steps below." },
+                self.overlaps_sentence(subject, &further),
                 part
             ),
+        )
+    }
+
+    /// Returns the overlaps of a subject that begin before the window ends, and end after it begins.
+    fn overlaps(&self, subject: Subject) -> Vec<Overlap> {
+        let is_drawn = |span: &&Span| seconds(span.from) < self.window.to && seconds(span.to) > self.window.from;
+        overlaps::among(self.account.spans.iter().filter(|span| span.subject() == Some(subject)).filter(is_drawn))
+    }
+
+    /// Returns the overlaps in the lanes of `hosts` that the frame of the finding does not cover.
+    fn further_overlaps(&self, subject: Subject, hosts: &[Host]) -> Vec<Overlap> {
+        let mut further = Vec::new();
+        for overlap in self.overlaps(subject) {
+            let is_within = |hosts: &[Host]| overlap.hosts.iter().all(|host| hosts.contains(host));
+            match self.account.finding.overlap {
+                Some((from, to)) if is_within(&hosts[..hosts.len().min(2)]) => {
+                    further.extend(overlap.outside(from, if to == self.account.end { Instant::NEVER } else { to }));
+                }
+                _ if is_within(hosts) => further.push(overlap),
+                _ => {}
+            }
+        }
+        further
+    }
+
+    /// Names the hosts and times of the overlaps that have no labelled frame. Empty if there are none.
+    fn overlaps_sentence(&self, subject: Option<Subject>, overlaps: &[Overlap]) -> String {
+        if overlaps.is_empty() {
+            return String::new();
+        }
+        let mut named = overlaps.iter().take(OVERLAPS_NAMED).map(|it| self.overlap_words(it)).collect::<Vec<_>>();
+        if overlaps.len() > OVERLAPS_NAMED {
+            named.push(format!("and {} more", overlaps.len() - OVERLAPS_NAMED));
+        }
+        let also = if self.account.finding.overlap.is_some() { ", too" } else { "" };
+        format!(" {} in the small frames{also}: {}.", self.overlap_name(subject), named.join("; "))
+    }
+
+    fn overlap_words(&self, overlap: &Overlap) -> String {
+        let ([one, two], clock) = (overlap.hosts.map(|host| self.names.host(host)), self.account.clock);
+        let until =
+            if overlap.to == Instant::NEVER { String::new() } else { format!(" to {}", clock.time(overlap.to)) };
+        format!("{one} and {two} from {}{until}", clock.time(overlap.from))
+    }
+
+    fn overlap_name(&self, subject: Option<Subject>) -> &'static str {
+        match subject {
+            Some(Subject::Machine(_)) => "Two copies",
+            _ if self.volume(subject).is_some() => "Active on both",
+            _ => "Two owners",
+        }
+    }
+
+    /// Draws a frame around an overlap, within one track.
+    fn overlap_mark(&self, overlap: &Overlap) -> Html {
+        html!(
+            "<div class=under><div class=both style='--a:{0};--b:{1}'></div></div>\
+             <div class='both further' style='--a:{0};--b:{1}' title='{2}'></div>",
+            seconds(overlap.from).max(self.window.from),
+            seconds(overlap.to).min(self.window.to),
+            self.overlap_words(overlap)
         )
     }
 
@@ -217,8 +285,9 @@ impl<'a> Timeline<'a> {
     }
 
     /// Draws the lane of a host: when it had the subject (if there is one), its faults, and the numbers of its steps.
-    /// The first lane also gets the steps that belong to no host.
-    fn host_lane(&self, host: Host, subject: Option<Subject>, is_first: bool) -> Html {
+    /// It marks those of `overlaps` in which the host has a part. The first lane also gets the steps that belong to no
+    /// host.
+    fn host_lane(&self, host: Host, subject: Option<Subject>, overlaps: &[Overlap], is_first: bool) -> Html {
         let spans = || self.account.spans.iter().filter(|span| span.host == host);
         let name = subject.map(|subject| self.names.subject(subject).to_string()).unwrap_or_default();
         let verb = if matches!(subject, Some(Subject::Machine(_))) { "run" } else { "use" };
@@ -232,6 +301,7 @@ impl<'a> Timeline<'a> {
             };
             self.bar("", span.from, span.to, &label)
         });
+        let uses = uses.chain(overlaps.iter().filter(|it| it.hosts.contains(&host)).map(|it| self.overlap_mark(it)));
         let of_lvm = [self.account.late_writes(host, subject), self.account.fenced(host)].map(|periods| {
             track(
                 "thin",
@@ -281,7 +351,7 @@ impl<'a> Timeline<'a> {
     }
 
     /// Draws a lane for each of these machines: on which host it ran, and when it was down. A second copy gets a second
-    /// track.
+    /// track, which marks the overlap.
     fn machine_lanes(&self, machines: &[Subject]) -> Html {
         let spans = &self.account.spans;
         let lanes = machines.iter().map(|&machine| {
@@ -300,6 +370,7 @@ impl<'a> Timeline<'a> {
                 until = until.max(Some(span.to));
             }
             bars.extend(until.map(|until| self.bar("gone", until, Instant::NEVER, "down")));
+            second_copies.extend(self.overlaps(machine).iter().map(|overlap| self.overlap_mark(overlap)));
             let tracks = [bars, second_copies].into_iter().map(|bars| track("", bars.into_iter().collect()));
             let downtimes = self.account.downtimes.iter().filter(|down| Subject::from(down.it) == machine);
             let downtimes = downtimes.map(|down| self.bar("gone", down.from, down.to, "cannot work"));
@@ -347,11 +418,7 @@ impl<'a> Timeline<'a> {
     /// Draws a labelled frame across two lanes, around the time in which both hosts had the subject.
     fn frame_overlap(&self, (from, to): (Instant, Instant), lanes: Html) -> Html {
         let Account { finding, clock, end, .. } = self.account;
-        let what = match finding.subject {
-            Some(Subject::Machine(_)) => "Two copies",
-            subject if self.volume(subject).is_some() => "Active on both",
-            _ => "Two owners",
-        };
+        let what = self.overlap_name(finding.subject);
         // An overlap that lasts until the end of the run has no known length, and reaches the right edge.
         let (label, until) = if to == *end {
             (format!("{what} from {}", clock.time(from)), self.window.to)
