@@ -150,3 +150,13 @@ fn a_write_that_lands_after_its_completion_has_not_timed_out() {
         assert!(text.contains(step) && !text.contains("gives a write up"), "{text}");
     }
 }
+
+#[test]
+fn the_state_at_a_moment_has_the_blocks() {
+    let folder = recorded("blocks", &format!("{TORN}torn = {{ one_in = 10 }}"), Property::Exclusion, 8);
+    let blocks = [
+        "block of host id 1: version 14, mbal 42001, no vote",
+        "block of host id 2: version 11, mbal 34002, vote for host id 2 (generation 1) in ballot 34002, released",
+    ];
+    assert_has(&run(&folder, "replay my.trace --at 3:43", 0), &blocks);
+}

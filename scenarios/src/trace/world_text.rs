@@ -5,7 +5,8 @@ use crate::trace::replay::Player;
 use crate::trace::run::Run;
 use crate::trace::{BadTrace, Trace};
 use lease_core::api::{ClientId, DiskId, Holding, Mode};
-use lease_core::format::{DeltaLease, Leader, SectorKind};
+use lease_core::format::{DeltaLease, HostBlock, Leader, SectorKind};
+use lease_core::numbers::{HostId, Mbal};
 use lease_core::profile::Formats;
 use model::Instant;
 use model::action::Part;
@@ -106,7 +107,8 @@ fn describe_host(world: &World, host: Host) -> String {
     text
 }
 
-/// Describes a disk in lines: the delta leases of the hosts, the leaders of the resources, and the I/Os in flight.
+/// Describes a disk in lines: the delta leases of the hosts, the leaders and dblocks of the resources, and the I/Os
+/// in flight.
 fn describe_disk(world: &World, id: DiskId) -> String {
     let (setup, disk) = (world.setup(), world.disk(id));
     let mut text = format!("d{}", id.0);
@@ -143,7 +145,7 @@ fn describe_disk(world: &World, id: DiskId) -> String {
         }
     }
 
-    // The leader of each resource.
+    // The leader of each resource, and the blocks that are not empty.
     for resource in setup.resources.iter().filter(|resource| resource.place.disk == id) {
         let space = &setup.lockspace(resource.lockspace).name;
         text += &format!("  {space}:{}: ", resource.name);
@@ -163,6 +165,12 @@ fn describe_disk(world: &World, id: DiskId) -> String {
                 format!("version {lver}{free} host id {owner_id}, generation {owner_generation}\n")
             }
         };
+        for host_id in (1..=resource.geometry.max_hosts()).map(HostId) {
+            let offset = resource.place.offset + resource.geometry.block_offset(host_id);
+            if offset < disk.platter().size() && !record(offset).is_empty() {
+                text += &format!("    block of host id {host_id}: {}\n", describe_block(record(offset)));
+            }
+        }
     }
 
     // The I/Os in flight.
@@ -170,6 +178,29 @@ fn describe_disk(world: &World, id: DiskId) -> String {
         text += &format!("  io {} under way: {}\n", io.0, describe_io(setup, id, disk.sector_size(), state));
     }
     text
+}
+
+/// Describes the sector of one host in a resource: its dblock, and its mark as a sharer.
+fn describe_block(sector: &[u8]) -> String {
+    let block = match HostBlock::read(sector) {
+        Ok(block) => block,
+        Err(why) => return format!("damaged: {why}"),
+    };
+    let mut words = Vec::new();
+    if block.mbal != Mbal(0) {
+        words.push(format!("version {}, mbal {}", block.lver, block.mbal));
+    }
+    words.push(match block.inp {
+        HostId::NONE => "no vote".to_owned(),
+        owner => format!("vote for host id {owner} (generation {}) in ballot {}", block.inp2, block.bal),
+    });
+    if block.released() {
+        words.push("released".to_owned());
+    }
+    if block.mode.shared() {
+        words.push(format!("shared by generation {}", block.mode.generation));
+    }
+    words.join(", ")
 }
 
 /// Describes an I/O in flight: whether it reads or writes, its host, the record that it is for, and how far it has got.
