@@ -160,3 +160,21 @@ fn the_state_at_a_moment_has_the_blocks() {
     ];
     assert_has(&run(&folder, "replay my.trace --at 3:43", 0), &blocks);
 }
+
+#[test]
+fn the_advice_for_a_lost_lockspace_blames_no_administrator() {
+    let text = "[faults]\nwrites-fail = { every = '3min' }\nreads-fail = { every = '3min' }";
+    let folder = folder("accounts-lost-lockspace");
+    std::fs::write(folder.join("my.toml"), text).expect("it can be written");
+    let text = run(&folder, "simulate my.toml --profile sanlock_3_8_5 --seed 14 --property I-EX", 1);
+    assert_has(
+        &unwrapped(&text),
+        &["Host B lost its leases", "What to do. After a host has lost a lockspace in an outage"],
+    );
+}
+
+#[test]
+fn the_advice_for_unequal_io_timeouts_begins_with_them() {
+    let line = "simulate ROOT/tests/data/accepted/half-changed.toml --seed 5";
+    assert_has(&run(&folder("accounts-half-changed"), line, 1), &["What to do. Give all hosts the same io_timeout"]);
+}
