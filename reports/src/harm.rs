@@ -38,6 +38,23 @@ struct HarmTo {
     /// One time for each run and thing that was down in it.
     #[serde(serialize_with = "waits_map", deserialize_with = "waits_of")]
     downtime: Waits,
+    /// The runs in which at least one was down. `None`: none was, or a part from an older release has not counted them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    runs_with_downtime: Option<u64>,
+}
+
+impl HarmTo {
+    /// `None`: they were not counted.
+    fn runs_with_downtime(&self) -> Option<u64> {
+        if self.downtime.count() == 0 { Some(0) } else { self.runs_with_downtime }
+    }
+
+    /// Adds the downtimes of other runs. `runs` of them had one.
+    fn add_downtimes(&mut self, times: &Waits, runs: Option<u64>) {
+        let sum = self.runs_with_downtime().zip(runs).map(|(known, more)| known + more);
+        self.runs_with_downtime = sum.filter(|sum| *sum > 0);
+        self.downtime.merge(times);
+    }
 }
 
 /// What two writers of a shared volume mean, and what to do.
@@ -99,8 +116,14 @@ impl HarmIn {
         for writes in &run.failed_writes {
             self.kind_mut(writes.it).failed_writes += writes.count;
         }
+        let mut of_run = HarmIn::default();
         for (thing, (micros, is_over)) in run.total_downtimes() {
-            self.kind_mut(thing).downtime.add(if is_over { Wait::Over(micros) } else { Wait::Longer(micros) });
+            of_run.kind_mut(thing).downtime.add(if is_over { Wait::Over(micros) } else { Wait::Longer(micros) });
+        }
+        for (sum, more) in
+            [(&mut self.vms, of_run.vms), (&mut self.volumes, of_run.volumes), (&mut self.leases, of_run.leases)]
+        {
+            sum.add_downtimes(&more.downtime, Some(u64::from(more.downtime.count() > 0)));
         }
     }
 
@@ -118,7 +141,7 @@ impl HarmIn {
             sum.killed_by_reset += more.killed_by_reset;
             sum.killed_while_paused += more.killed_while_paused;
             sum.failed_writes += more.failed_writes;
-            sum.downtime.merge(&more.downtime);
+            sum.add_downtimes(&more.downtime, more.runs_with_downtime());
         }
         self
     }
@@ -144,14 +167,24 @@ impl HarmIn {
             ("", volumes.failed_writes, "write", " to volumes failed"),
             ("", if has_killed_vms { 0 } else { vms.failed_writes }, "write", " of VMs failed"),
         ];
-        let rows = rows.into_iter().filter(|(_, count, ..)| *count > 0);
-        rows.map(|(before, count, noun, after)| format!("{before}{}{after}", counted(count, noun))).collect()
+        let mut sentences = Vec::new();
+        for (before, count, noun, after) in rows.into_iter().filter(|(_, count, ..)| *count > 0) {
+            // Each run has the same hosts and VMs, so a sum over runs counts events, not different victims.
+            let is_sum = self.runs > 1 && count > 1 && !matches!(noun, "run" | "write");
+            let article = if noun.starts_with('a') { "an" } else { "a" };
+            sentences.push(match (is_sum, before) {
+                (false, _) => format!("{before}{}{after}", counted(count, noun)),
+                (true, "") => format!("In {}, {article} {noun}{after}", counted(count, "case")),
+                (true, _) => format!("{before}{article} {noun} {}{after}", counted(count, "time")),
+            });
+        }
+        sentences
     }
 
     /// Returns a sentence without its full stop for each kind of harm, the worst first.
     pub fn sentences(&self) -> Vec<String> {
         let kinds = [("VM", &self.vms), ("volume", &self.volumes), ("lease", &self.leases)];
-        let down = kinds.into_iter().flat_map(|(noun, kind)| downtime_sentences(noun, &kind.downtime));
+        let down = kinds.into_iter().flat_map(|(noun, kind)| downtime_sentences(noun, kind, self.runs));
         self.losses().into_iter().chain(down).collect()
     }
 
@@ -252,12 +285,20 @@ pub(crate) fn no_worse(only: Option<Property>) -> String {
     only.map_or("No split brain".to_owned(), |_| outcome::nothing_broken(only))
 }
 
-fn downtime_sentences(noun: &str, times: &Waits) -> Vec<String> {
+/// Describes the downtimes of one kind of thing in so many runs. It counts runs, because each has the same things.
+fn downtime_sentences(noun: &str, kind: &HarmTo, runs: u64) -> Vec<String> {
+    let times = &kind.downtime;
     let (Some(median), Some(longest)) = (times.quantile(0.5), times.quantile(1.0)) else { return Vec::new() };
     let [median, longest] =
         [median, longest].map(|time| format!("{:.*} s", usize::from(time.seconds < 1.0), time.seconds));
-    let were = |count: u64| if count == 1 { "was" } else { "were" };
-    let down = format!("{} {} down for", counted(times.count(), noun), were(times.count()));
+    let is_one_per_run = kind.runs_with_downtime == Some(times.count()) || times.count() == 1;
+    let who = if is_one_per_run { format!("A {noun} was") } else { format!("One or more {noun}s were") };
+    let down = match kind.runs_with_downtime {
+        _ if runs == 1 && times.count() > 1 => format!("{} were down for", counted(times.count(), noun)),
+        Some(some) if some < runs => format!("{who} down in {} of {} runs, for", grouped(some), grouped(runs)),
+        Some(2..) => format!("{who} down in all {} runs, for", grouped(runs)),
+        _ => format!("{who} down for"),
+    };
     let mut sentences = if times.count() == 1 {
         vec![format!("{down} {longest}")]
     } else {
@@ -265,7 +306,7 @@ fn downtime_sentences(noun: &str, times: &Waits) -> Vec<String> {
     };
     let unfinished = times.longer.values().sum::<u64>();
     if unfinished > 0 {
-        sentences.push(format!("{} {} still down when the run ended", counted(unfinished, noun), were(unfinished)));
+        sentences.push(format!("{} lasted to the end of the run", counted(unfinished, "downtime")));
     }
     sentences
 }

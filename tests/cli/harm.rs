@@ -46,7 +46,7 @@ fn answer(folder: &Path, line: &str, status: i32) -> String {
 #[test]
 fn the_harm_of_generated_runs_is_that_of_their_raw_events() {
     let (mut resets, mut kills, mut tenths) = (0, [0; 3], [const { Vec::new() }; 3]);
-    let (seeds, mut shared) = (depth(150, 1_100), 0);
+    let (seeds, mut shared, mut runs_down) = (depth(150, 1_100), 0, [0; 3]);
     for seed in 0..seeds {
         let scenario = generated(seed);
         let case = Case::new(&scenario, ProfileName::Hardened, seed);
@@ -55,6 +55,7 @@ fn the_harm_of_generated_runs_is_that_of_their_raw_events() {
         resets += raw.resets;
         shared += u64::from(!harm.shared_writes.is_empty());
         kills[kind] += raw.kills;
+        runs_down[kind] += u64::from(!raw.down.is_empty());
         tenths[kind].extend(raw.down.values().map(|micros| micros / 100_000));
         let down = harm.total_downtimes().into_iter().map(|(it, (micros, _))| (it.index(), micros)).collect();
         assert_eq!(
@@ -71,40 +72,47 @@ fn the_harm_of_generated_runs_is_that_of_their_raw_events() {
     let says = |words: String| assert!(text.contains(&words) && page.contains(&words), "{words}\n{text}\n{page}");
     assert_eq!(harm["resets"], resets);
     says(format!("Two hosts wrote to a shared volume in {} of {}", counted(shared, "run"), grouped(seeds)));
-    says(format!("The watchdog reset {}", counted(resets, "host")));
-    let kinds = [("vms", "VM", "VM"), ("volumes", "volume", "active volume"), ("leases", "lease", "program")];
-    for (((key, noun, victim), kills), mut tenths) in kinds.into_iter().zip(kills).zip(tenths) {
+    let times = |count, victim| if count == 1 { counted(1, victim) } else { format!("{victim} {count} times") };
+    says(times(resets, "host"));
+    let kinds = [("vms", "VM"), ("volumes", "active volume"), ("leases", "program")];
+    for ((((key, victim), kills), mut tenths), runs) in kinds.into_iter().zip(kills).zip(tenths).zip(runs_down) {
         let killed = |how: &str| harm[key][format!("killed_{how}")].as_u64().expect("it is a count");
         assert_eq!(killed("by_sanlock") + killed("by_reset") + killed("while_paused"), kills);
         // The text has no sentence for a count of zero. The deep test has enough runs for each count.
         for count in ["by_sanlock", "by_reset"].map(killed).into_iter().filter(|count| *count > 0 || is_deep()) {
-            says(format!(" {}.", counted(count, victim)));
+            says(format!(" {}.", times(count, victim)));
         }
         tenths.sort_unstable();
         let [median, longest] = [(tenths.len() - 1) / 2, tenths.len() - 1].map(|index| tenths[index] as f64 / 10.0);
         let down = &harm[key]["downtime"];
         assert!(down["losses"] == tenths.len() && down["quantiles"][0]["seconds"] == median, "{down}");
-        let things = counted(tenths.len() as u64, noun);
-        says(format!("{things} were down for up to {longest:.0} s. The median downtime was {median:.0} s."));
+        assert_eq!(harm[key]["runs_with_downtime"], runs);
+        let share = format!("{runs} of {} runs", grouped(seeds));
+        says(format!("down in {share}, for up to {longest:.0} s. The median downtime was {median:.0} s."));
     }
 }
 
 #[test]
 fn an_answer_begins_with_the_harm() {
     for (name, line, status, words) in [
-        ("restart-only", "simulate it.toml --seeds 10", 0, "No split brain in 10 runs. The watchdog reset 10 hosts."),
+        (
+            "restart-only",
+            "simulate it.toml --seeds 10",
+            0,
+            "No split brain in 10 runs. The watchdog reset a host 10 times.",
+        ),
         depth(
-            ("ovirt-75", "simulate it.toml --seeds 10", 0, "No split brain in 10 runs. sanlock killed 14 VMs."),
-            ("ovirt-75", "simulate it.toml", 0, "No split brain in 100 runs. sanlock killed 153 VMs."),
+            ("ovirt-75", "simulate it.toml --seeds 10", 0, "No split brain in 10 runs. sanlock killed a VM 14 times."),
+            ("ovirt-75", "simulate it.toml", 0, "No split brain in 100 runs. sanlock killed a VM 153 times."),
         ),
         ("ovirt-75", "simulate it.toml --seed 1", 0, "web was down for 109 seconds"),
         ("lease-75", "gate it.toml --quick FEW", 0, "runs: sanlock killed"),
-        ("incus-75", "simulate it.toml --seeds 5", 0, "5 volumes were down for up to 75 s"),
+        ("incus-75", "simulate it.toml --seeds 5", 0, "A volume was down in all 5 runs, for up to 75 s"),
         (
             "slow-storage",
             "simulate it.toml --seeds 5",
             0,
-            "No split brain in 5 runs. 10 hosts never joined the cluster.",
+            "No split brain in 5 runs. In 10 cases, a host never joined the cluster.",
         ),
         ("slow-storage", "simulate it.toml --seed 0", 0, "The only fault of this scenario is its latency"),
     ] {

@@ -166,7 +166,7 @@ fn each_outcome_has_its_headline() {
     let states = plan.unique(scenarios::ProfileName::Hardened).unwrap();
     // A snapshot pins these numbers.
     let (quiet, _) = run(&folder, "simulate power-loss --seeds 0..20 -q");
-    let harm = quiet.split(['.', '\n']).find(|sentence| sentence.contains(" leases were down for up to ")).unwrap();
+    let harm = quiet.split(['.', '\n']).find(|sentence| sentence.contains(" lease was down in ")).unwrap();
     for (command, headline) in [
         ("simulate power-loss --seeds 0..20", &*format!("No split brain in 20 runs.{harm}")),
         (

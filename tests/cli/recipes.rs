@@ -4,18 +4,18 @@ use crate::support::{depth, folder, is_misuse, leaselab, leaselab_in, read, root
 
 /// Each recipe, with words of the headline as it is, and with its remedy. `None`: it has no remedy.
 pub(crate) const RECIPES: [(&str, &str, Option<&str>); 12] = [
-    ("controller-failover", "vm1 was killed", Some("VMs were down for up to 90 s")),
-    ("migration-in-outage", "vm1 was killed", Some("VMs were down")),
+    ("controller-failover", "vm1 was killed", Some("runs, for up to 90 s")),
+    ("migration-in-outage", "vm1 was killed", Some("down in all")),
     ("management-network-lost", "vm1 was down", Some("No rule was broken")),
     ("wrong-confirmation", "Two copies of vm1 wrote", Some("No rule was broken")),
     ("endless-queue", "The watchdog reset node1", Some("sanlock killed")),
     ("host-dies", "vm1 was down", None),
     ("package-upgrade", "node1 wrote to volume vg0/data after", Some("No rule was broken")),
-    ("lvm-controller-failover", "node1 lost the lock", Some("volumes were down for up to 90 s")),
+    ("lvm-controller-failover", "node1 lost the lock", Some("runs, for up to 90 s")),
     ("lvm-paths-lost", "The watchdog reset node1", Some("sanlock took the lock")),
     ("lvm-watchdog-off", "node1 wrote to volume vg0/data after", Some("The watchdog reset")),
     ("lvm-rolling-reboot", "vg0/data was down", Some("No rule was broken")),
-    ("incus-healing", "node1 wrote to volume pool/virtual-machines_web.block after", Some("volumes were down")),
+    ("incus-healing", "node1 wrote to volume pool/virtual-machines_web.block after", Some("down in all")),
 ];
 
 /// Edits a recipe as its comment says.

@@ -127,10 +127,10 @@ fn simulate_sums_up_seeds_that_hold() {
         "simulate power-loss --seeds 0..20",
         expect![[r#"
             status 0
-            No split brain in 20 runs. 15 leases were down for up to 202 s.
+            No split brain in 20 runs. A lease was down in 15 of 20 runs, for up to 202 s.
             This is a simulation of a repaired sanlock that only leaselab has (hardened).
             sanlock 3.8.5 does worse here: a host can report a wrong state of another.
-            The median downtime was 147 s. 2 leases were still down when the run ended.
+            The median downtime was 147 s. 2 downtimes lasted to the end of the run.
             Downtime fails a run only above the max_downtime that you set under [expect].
             With 95 % confidence, fewer than 1 in 6 further runs would fail.
             Faults that took effect in 20 runs: 16 power-loss.
@@ -150,8 +150,8 @@ fn simulate_sums_up_several_scenarios() {
             Not decided: 1 of 3 verdicts.
 
             Not decided: an expected violation did not show in 5 runs.
-            3 leases were down for up to 160 s. The median downtime was 137 s. 1 lease was
-            still down when the run ended.
+            A lease was down in 3 of 5 runs, for up to 160 s. The median downtime was 137 s.
+            1 downtime lasted to the end of the run.
             power-loss (sanlock_3_8_5): expected violated I-STATUS, found no violation in 5
             seeds: too few to say how rare one would be
             Faults that took effect in 5 runs: 3 power-loss.

@@ -74,7 +74,7 @@ fn cuts_that_come_before_the_new_login_are_one_outage() {
         unwrapped(&printed(&output))
     };
     assert!(!answer("").contains("took the lock"));
-    assert!(answer("--set reconnect=13s..15s").contains("took the lock from 3 active volumes"));
+    assert!(answer("--set reconnect=13s..15s").contains("took the lock from an active volume 3 times"));
 }
 
 #[test]

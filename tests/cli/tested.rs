@@ -261,7 +261,7 @@ fn the_real_sanlock_is_judged_by_the_users_file() {
     let short = "[cluster]\nhosts = 1\n[run]\nduration = \"70s\"\nheal = false\n[workload]\nprocesses = 1\nhold = \"1h\"\n\
         [[event]]\nafter = \"grant\"\ndo = \"cut\"\nlasts = \"90s\"\n[expect]\nnever = [\"kill\"]\n";
     assert!(run(&desk("real", short), &gate, 1).contains("I-UP is violated"));
-    assert!(run(&desk("real", &short.replace("90s", "30s")), &gate, 0).contains("leases were down"));
+    assert!(run(&desk("real", &short.replace("90s", "30s")), &gate, 0).contains("lease was down"));
     run(root(), &format!("gate daemon-crash --quick --sanlock {SANLOCK}"), 0);
 }
 
