@@ -5,8 +5,8 @@
 //! the same length, and begins at any moment. Only the second one decides the recommendation.
 
 use crate::interrupt::may_go_on;
-use page::remedies::{Count, Proof, Remedy, lost_leases};
-use scenarios::{ProfileName, Range, Scenario, StorageKind, Transport};
+use remedies::{Count, Proof, Remedy, lost_leases};
+use scenarios::{ProfileName, Range, Scenario, StorageKind, Transport, moments};
 use tune::advice::{Advice, candidates};
 use tune::edits;
 use tune::formulas::Setting;
@@ -126,7 +126,11 @@ impl Replays<'_> {
     /// Counts them for an outage like it.
     fn like_it(&self, io_timeout: u32) -> Count {
         let variant = self.with(io_timeout);
-        lost_leases(&|seed| scripted::at_new_moment(&variant, seed), self.profile, &may_go_on)
+        lost_leases(
+            &|seed| moments::delayed(&variant, moments::delay_of_seed(&variant, seed)),
+            self.profile,
+            &may_go_on,
+        )
     }
 
     /// Says that the io_timeout below the recommended one would have been enough only at this moment. `without` counts

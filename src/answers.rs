@@ -16,7 +16,7 @@ use crate::screen::Screen;
 use crate::selection::word;
 use model::excuse::Excused;
 use model::history::Property;
-use page::remedies::Remedies;
+use remedies::Remedies;
 use reports::excuses::{self, ExcusedIn};
 use reports::harm::HarmIn;
 use reports::results::{CampaignVerdict, CheckResult, Expectation, WitnessAdvice};
@@ -118,6 +118,9 @@ impl Answers<'_> {
             self.print_advice_against_settings(&run.head().scenario, screen)?;
         } else if !screen.is_quiet || self.looks_longer {
             searched = described::search_cause(run, account, self.looks_longer, self.run_files.has_pages());
+            let (file, given) = (crate::selection::word(&run.head().scenario), self.invocation.parsed_settings());
+            let is_plain = self.invocation.behaviours.is_empty() && run.head().mutant.is_none();
+            searched = searched.map(|it| if is_plain { it.with_gate(&file, &given, run.head().profile) } else { it });
             let longer = (!self.looks_longer).then(|| again(&run.head().case(), self.invocation) + " --root-causes");
             described::print_advice(run, account, (searched.as_ref(), longer.as_deref()), self.detail, screen)?;
         }

@@ -4,8 +4,8 @@
 use crate::interrupt::may_go_on;
 use crate::misuse::Misuse;
 use crate::traces;
-use page::remedies::Remedies;
 use page::{ChecksPage, Evidence, Explorer, Purpose, Recording, RunPage};
+use remedies::Remedies;
 use reports::account::{Account, LogLine, Severity};
 use reports::results::CheckResult;
 use scenarios::{Replay, Run, Scenario};

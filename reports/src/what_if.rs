@@ -17,8 +17,7 @@ use crate::account::Harm;
 use crate::availability::Availability;
 use crate::confidence::clopper_pearson;
 use crate::results::CampaignVerdict;
-use crate::verdict::published;
-use scenarios::{Evidence, Gaps, Scenario, Tested, Wait, judge, unused};
+use scenarios::{Judgement, Ruling, Scenario, Tested, Wait, moments, unused};
 use serde::Serialize;
 
 /// The normal distribution has 95 % of its values within this many standard deviations.
@@ -150,9 +149,16 @@ pub struct Column {
     pub not_tested: Vec<String>,
     /// The runs with more harm than `never` and `max_downtime` allow. `None`: the scenario has neither.
     pub runs_breaking_limits: Option<u64>,
-    /// The verdict about those limits. A split brain breaks them, too.
+    /// The verdict about all limits of the file: that of `gate`, unless a run of this column has broken a limit or had
+    /// a split brain.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub verdict: Option<CampaignVerdict>,
+    /// The ruling of the gate on these settings. `None`: the scenario is built in, or an incident.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub gate: Option<CampaignVerdict>,
+    /// Whether the gate has found a split brain that the file does not accept.
+    #[serde(skip)]
+    pub gate_has_split_brain: bool,
     /// Whether leases use compare-and-write.
     #[serde(skip)]
     pub is_caw: bool,
@@ -199,12 +205,14 @@ pub struct Column {
     pub volumes_with_failed_writes: Option<Estimate>,
 }
 
-fn verdict_on_limits(runs: &[Harm], [variant, original]: [&Scenario; 2], tested: &Tested) -> CampaignVerdict {
-    let has_failed = runs.iter().any(|run| run.breaks_limits || run.has_split_brain());
-    let mut gaps = Gaps::of(variant, Some(tested));
-    gaps.ignored.extend(Gaps::of_unchecked_runs(original));
-    let evidence = Evidence::of_finished_runs(has_failed, &gaps);
-    published(judge(&evidence), &evidence).0
+/// Returns a ruling about runs as JSON has it.
+fn verdict_of(ruling: Ruling) -> CampaignVerdict {
+    match ruling {
+        _ if ruling.is_green() => CampaignVerdict::Holds,
+        Ruling::NotExercised => CampaignVerdict::NotExercised,
+        Ruling::Unfinished => CampaignVerdict::Undecided,
+        _ => CampaignVerdict::Violated,
+    }
 }
 
 impl Column {
@@ -236,7 +244,9 @@ impl Column {
             runs_breaking_limits: variant
                 .limits_harm()
                 .then(|| runs.iter().filter(|run| run.breaks_limits).count() as u64),
-            verdict: variant.limits_harm().then(|| verdict_on_limits(runs, [variant, original], &tested)),
+            verdict: None,
+            gate: None,
+            gate_has_split_brain: false,
             is_caw: false,
             adoption_fails: false,
             needs_fencing: false,
@@ -257,6 +267,21 @@ impl Column {
             volumes_written_twice: has_volumes.then(|| mean(|run| run.written_twice as f64)),
             volumes_with_failed_writes: has_volumes.then(|| mean(|run| pairs::failing_volumes(run).len() as f64)),
         }
+    }
+
+    /// Adds the verdicts. `runs` are those of the column, and `gate` has the gate's runs of the `original` scenario
+    /// with its settings.
+    pub fn judged(self, runs: &[Harm], original: &Scenario, gate: Option<&Judgement>) -> Column {
+        let judgement = gate.cloned().unwrap_or_default();
+        let mut gaps = judgement.gaps.clone();
+        if gate.is_none() {
+            gaps.doubts.extend(self.not_tested.iter().map(|reason| (reason.clone(), 0)));
+        }
+        let has_failed = runs.iter().any(|run| run.breaks_limits || run.has_split_brain());
+        let verdict = moments::has_limits(original).then(|| verdict_of(judgement.ruling_with(has_failed, &gaps)));
+        let gate_has_split_brain =
+            judgement.failure.and_then(|it| it.property).is_some_and(|it| it.rule().is_split_brain);
+        Column { verdict, gate: gate.map(|it| verdict_of(it.ruling())), gate_has_split_brain, ..self }
     }
 
     fn is_hazardous(&self) -> bool {

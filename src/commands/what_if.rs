@@ -6,6 +6,7 @@ mod hazards;
 mod nfs;
 mod present;
 mod sweep;
+mod swept_file;
 mod values;
 mod words;
 
@@ -22,7 +23,7 @@ use reports::account::{Harm, harm};
 use reports::what_if::{Column, Comparison, Differences, Estimate, Recommendation};
 use scenarios::moments::LENGTH_KEY;
 use scenarios::origin::is_own;
-use scenarios::{Case, ProfileName, Scenario, Settings};
+use scenarios::{Case, Experiment, ProfileName, RunKind, Runner, Scenario, Settings, with_harm_of_witness};
 use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -32,16 +33,19 @@ use tune::scripted;
 
 /// So many of the seeds also replay an incident at its logged moment.
 const LOGGED_RUNS: u64 = 100;
+/// Without `--seeds`, a comparison has so many seeds, and so many of them get the runs of the gate.
+const SEEDS: u64 = 1_000;
+const GATED_SEEDS: u64 = 100;
 /// The longest outage that a scenario can have.
 const OUTAGE_MAX: Duration = Duration::from_secs(1_000_000);
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
-    /// A scenario file, also an imported one, or a name of the catalogue
-    #[arg(value_name = "SCENARIO")]
-    scenario: String,
+    /// A scenario file, also an imported one, or a name of the catalogue. A sweep takes several, or a directory
+    #[arg(value_name = "SCENARIO", required = true)]
+    scenarios: Vec<String>,
     /// One choice of settings: io_timeout, watchdog, kill_grace, no_path_retry, leases (classic or caw), timeout (true
-    /// or false), or any key of the manager. For volume groups also lvm (the release), sanlock-timeout (the
+    /// or false), lease=true and resume for VMs, or any key of the manager. For volume groups also lvm (the release), sanlock-timeout (the
     /// io_timeout), lock_args (such as persist,notimeout, or default), kill_command, kill_command_takes and adopt.
     /// For faults: latency, sector, mix, or the name of a fault with its rate, as in torn=10 or power-loss=2min.
     /// Repeat the option for each choice. A single choice is compared with the scenario as it is
@@ -49,16 +53,16 @@ pub(crate) struct Arguments {
     set: Vec<Settings>,
     /// Try each value of one setting, or of outage, which is the length of the outages: io_timeout=5..30, with a step
     /// as in outage=30s..3min:10s, or a list as in no_path_retry=4,16,64. B is included. One --set may give all of
-    /// them further settings. Each value gets 200 seeds by default
+    /// them further settings. Repeat the option for a grid of two settings
     #[arg(long, value_name = "KEY=A..B")]
-    sweep: Option<values::Values>,
+    sweep: Vec<values::Values>,
     /// Let each outage of the scenario last this long, such as 143s
     #[arg(long, alias = "length", value_name = "D", value_parser = duration)]
     outage: Option<Duration>,
-    /// The runs to make with each choice, by their numbers (seeds). B is excluded; a single number N means 0..N
-    #[arg(long, value_name = "A..B", value_parser = seeds, default_value = "0..1000")]
-    #[arg(default_value_if("sweep", clap::builder::ArgPredicate::IsPresent, "0..200"))]
-    seeds: Range<u64>,
+    /// The runs to make with each choice, by their numbers (seeds). B is excluded; a single number N means 0..N.
+    /// A sweep has 200 by default, 40 if its files have limits, and 10 in a grid [default: 0..1000]
+    #[arg(long, value_name = "A..B", value_parser = seeds)]
+    seeds: Option<Range<u64>>,
     /// The simulated sanlock, in place of the one that the scenario names under [run]. A choice that needs sanlock 5
     /// selects sanlock_5_1 [default: sanlock_3_8_5]
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
@@ -82,6 +86,22 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
+    /// Returns those of a comparison.
+    fn seeds(&self) -> Range<u64> {
+        self.seeds.clone().unwrap_or(0..SEEDS)
+    }
+
+    fn is_swept(&self, key: &str) -> bool {
+        Settings(self.sweep.iter().map(|values| (values.key.clone(), String::new())).collect()).value(key).is_some()
+    }
+
+    /// Returns a runner that an interrupt stops.
+    fn runner<'a>(&self, on_run: &'a (dyn Fn() + Sync)) -> Runner<'a> {
+        let mut runner = Runner::new(self.jobs.number());
+        (runner.may_begin, runner.may_go_on, runner.on_run) = (&interrupt::may_begin, &interrupt::may_begin, on_run);
+        runner
+    }
+
     /// Returns the one profile for all `variants` of a scenario: that of `--profile`, or else that of the scenario, or
     /// else the oldest release that can run them all.
     fn profile_of(&self, scenario: &Scenario, variants: &[Scenario]) -> Result<ProfileName, Misuse> {
@@ -102,17 +122,20 @@ impl Arguments {
 /// exit status: 1 if an assertion has failed, 3 after an interrupt or if a choice leaves all volumes unused, otherwise
 /// 0.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
-    let [scenario] = &selection::scenarios(std::slice::from_ref(&arguments.scenario), Kind::Stories)?[..] else {
-        return Err(Misuse::new(format_args!("{}: expected one scenario, found several", arguments.scenario)));
-    };
-    if let Some(values) = &arguments.sweep {
-        return sweep::run(arguments, scenario, values, screen);
+    let scenarios = selection::scenarios(&arguments.scenarios, Kind::Stories)?;
+    let scenarios = scenarios.into_iter().map(with_harm_of_witness).collect::<Vec<_>>();
+    if !arguments.sweep.is_empty() {
+        return sweep::run(arguments, &scenarios, screen);
     }
+    let [scenario] = &scenarios[..] else {
+        let words = arguments.scenarios.join(" ");
+        return Err(Misuse::new(format_args!("{words}: expected one scenario, or --sweep, found several")));
+    };
     let json = Destination::of(arguments.json.as_deref(), Content::Json, arguments.force)?;
     let page = Destination::of(arguments.report.as_deref(), Content::Page, arguments.force)?;
     // A single choice is compared with the scenario as it is.
     let unchanged = (arguments.set.len() == 1).then(Settings::default);
-    let choices = unchanged.iter().chain(&arguments.set).collect::<Vec<_>>();
+    let choices = unchanged.iter().chain(&arguments.set).cloned().collect::<Vec<_>>();
     let work = Work::of(arguments, scenario, &choices)?;
     let mut comparison = work.empty_comparison();
     let mut all_runs = Vec::new();
@@ -126,7 +149,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             Err(stop) => return stopped(&stop, settings, screen),
         }
     }
-    let setup = Case::new(&work.variants[0], work.profile, arguments.seeds.start).setup;
+    let setup = Case::new(&work.variants[0], work.profile, arguments.seeds().start).setup;
     comparison.differences = Differences::of(&comparison.columns, &all_runs, &setup);
     comparison.withdraw_refuted_advice();
 
@@ -169,7 +192,7 @@ enum Stop {
 struct Work<'a> {
     arguments: &'a Arguments,
     scenario: &'a Scenario,
-    choices: &'a [&'a Settings],
+    choices: Vec<Settings>,
     /// The scenario with each of the choices.
     variants: Vec<Scenario>,
     profile: ProfileName,
@@ -181,7 +204,7 @@ struct Work<'a> {
 }
 
 impl<'a> Work<'a> {
-    fn of(arguments: &'a Arguments, scenario: &'a Scenario, choices: &'a [&'a Settings]) -> Result<Work<'a>, Misuse> {
+    fn of(arguments: &'a Arguments, scenario: &'a Scenario, choices: &[Settings]) -> Result<Work<'a>, Misuse> {
         let variants = variants(scenario, choices, arguments.outage)?;
         let profile = arguments.profile_of(scenario, &variants)?;
         // The moment in the scenario holds only for its own io_timeout.
@@ -193,7 +216,7 @@ impl<'a> Work<'a> {
         // Without a timeout, no io_timeout decides whether an outage costs the leases.
         let wants_advice = is_about_timeout && !changes_length(choices) && !variants.iter().all(lacks_timeout);
         let advice = if wants_advice { advice_for(scenario, &variants, arguments.outage) } else { None };
-        Ok(Work { arguments, scenario, choices, variants, profile, is_replay, draws_moment, advice })
+        Ok(Work { arguments, scenario, choices: choices.to_vec(), variants, profile, is_replay, draws_moment, advice })
     }
 
     /// Returns the warning with the lowest limit for an io_timeout that is compared or suggested. `None`: none needs one.
@@ -215,8 +238,6 @@ impl<'a> Work<'a> {
         let Work { arguments, scenario, variants, advice, .. } = self;
         let watchdog = variants.iter().map(|variant| scripted::setting(variant).watchdog).fold(f64::MAX, f64::min);
         let of_timeouts = [self.io_timeout_warning(), watchdog_warning(watchdog)].into_iter().flatten();
-        let unjudged =
-            scenarios::Gaps::of_unchecked_runs(scenario).filter(|_| is_own(scenario) && arguments.sweep.is_none());
         let is_safe = |advice: &&Advice| !is_open_to_newcomers(scenario, self.profile, advice.io_timeout);
         let refused = advice.as_ref().filter(|advice| !is_safe(advice)).map(|advice| {
             let needed = advice.io_timeout;
@@ -227,7 +248,7 @@ impl<'a> Work<'a> {
         Comparison {
             scenario: scenario.name.clone(),
             profile: self.profile.id(),
-            runs: arguments.seeds.end - arguments.seeds.start,
+            runs: arguments.seeds().end - arguments.seeds().start,
             has_machines: !scenario.vms.is_empty(),
             has_volumes: !scenario.lvm.is_empty(),
             is_incident: scenario.incident.as_ref().is_some_and(|incident| incident.lost),
@@ -242,9 +263,8 @@ impl<'a> Work<'a> {
                 .chain(self.warnings_of_hazards())
                 .chain(scenario.without_effect())
                 .chain(advice::of_servers(scenario))
-                .chain(nfs::warnings(self.choices, variants))
-                .chain(unjudged)
-                .chain(words::drawn(self.choices))
+                .chain(nfs::warnings(&self.choices, variants))
+                .chain(words::drawn(&self.choices))
                 .collect(),
             kinds_of_lease: words::kinds_of_lease(self, true),
             io_timeout: scripted::io_timeout(scenario),
@@ -257,10 +277,17 @@ impl<'a> Work<'a> {
     /// Runs the `variant` that has these `settings`. Returns its column, and the harm of each run.
     fn column(&self, settings: &Settings, variant: &Scenario, is_quiet: bool) -> Result<(Column, Vec<Harm>), Stop> {
         let Work { arguments, profile, is_replay, draws_moment, .. } = *self;
-        let Range { start, end } = arguments.seeds;
+        let Range { start, end } = arguments.seeds();
         let logged_seeds = start..if is_replay { end.min(start.saturating_add(LOGGED_RUNS)) } else { start };
-        let runs = harm_of_each_seed(variant, start..end, draws_moment, settings, profile, arguments, is_quiet);
-        let logged = harm_of_each_seed(variant, logged_seeds, false, settings, profile, arguments, is_quiet);
+        let progress = Progress::new("runs", Some(end - start), is_quiet);
+        progress.set_step(settings.to_string());
+        let on_run = || progress.add(1);
+        let (runner, measure) = (arguments.runner(&on_run), |case: Case<'_>| harm(case, &interrupt::may_begin));
+        let (experiment, kind) =
+            (Experiment::of(variant, profile), if draws_moment { RunKind::Moved } else { RunKind::Plain });
+        let runs = experiment.sample(kind, start..end, runner, measure);
+        let logged = experiment.sample(RunKind::Plain, logged_seeds, runner, measure);
+        let gate = self.gated(settings).map(|it| it.judge(arguments.seeds.clone().unwrap_or(0..GATED_SEEDS), runner));
         if interrupt::interrupted() {
             return Err(Stop::Interrupted);
         }
@@ -268,12 +295,23 @@ impl<'a> Work<'a> {
         if let Some((seed, _)) = numbered.find(|(_, run)| run.has_asserted) {
             return Err(Stop::Asserted { seed });
         }
-        let column = Column::new(settings.to_string(), &runs, variant, self.scenario);
+        let column = Column::new(settings.to_string(), &runs, variant, self.scenario).judged(
+            &runs,
+            self.scenario,
+            gate.as_ref(),
+        );
         if !self.scenario.lvm.is_empty() && column.volumes_written_twice.is_none() && column.never_joined.value == 0.0 {
             return Err(Stop::NoVolume { reasons: column.not_tested });
         }
         let lost_leases_at_logged_moment = is_replay.then(|| Estimate::lost_leases(&logged));
         Ok((Column { lost_leases_at_logged_moment, ..self.with_timeouts(column, variant) }, runs))
+    }
+
+    /// Returns the experiment that `gate --set` makes. `None`: the scenario is built in, or has logged resets that other
+    /// settings need not have.
+    fn gated(&self, settings: &Settings) -> Option<Experiment<'a>> {
+        (is_own(self.scenario) && self.scenario.incident.is_none()).then_some(())?;
+        Experiment::with(self.scenario, self.profile, &with_outage(settings, self.arguments.outage)).ok()
     }
 
     /// Adds to a column what follows from the settings of its `variant` without any run.
@@ -298,7 +336,7 @@ impl<'a> Work<'a> {
     }
 }
 
-fn changes_length(choices: &[&Settings]) -> bool {
+fn changes_length(choices: &[Settings]) -> bool {
     choices.iter().any(|choice| choice.value(LENGTH_KEY).is_some())
 }
 
@@ -315,7 +353,7 @@ fn stays_blocked(variant: &Scenario) -> bool {
 
 /// Returns a variant of the scenario for each choice, ready for a comparison. `outage` replaces the length of its
 /// outages.
-fn variants(scenario: &Scenario, choices: &[&Settings], outage: Option<Duration>) -> Result<Vec<Scenario>, Misuse> {
+fn variants(scenario: &Scenario, choices: &[Settings], outage: Option<Duration>) -> Result<Vec<Scenario>, Misuse> {
     match outage {
         Some(_) if !scripted::has_outage(scenario) => {
             return Err(Misuse::new(format_args!(
@@ -329,7 +367,7 @@ fn variants(scenario: &Scenario, choices: &[&Settings], outage: Option<Duration>
         }
         _ => {}
     }
-    let with_settings = |choice: &&Settings| {
+    let with_settings = |choice: &Settings| {
         let changed = scenario.to_compare_with(&with_outage(choice, outage));
         changed.map_err(|why| Misuse::new(format_args!("--set {choice}: {why}")))
     };
@@ -364,25 +402,4 @@ fn advice_for(scenario: &Scenario, variants: &[Scenario], outage: Option<Duratio
                 .filter(|advice| !advice.is_met_by(shortest))
         }
     }
-}
-
-/// Runs seeds of a scenario, and returns the harm of each in the order of the seeds. After an interrupt, some are
-/// missing. With `draws_moment`, each seed moves the outages. The progress display names the `settings`.
-fn harm_of_each_seed(
-    scenario: &Scenario,
-    seeds: Range<u64>,
-    draws_moment: bool,
-    settings: &Settings,
-    profile: ProfileName,
-    arguments: &Arguments,
-    is_quiet: bool,
-) -> Vec<Harm> {
-    let progress = Progress::new("seeds", Some(seeds.end - seeds.start), is_quiet);
-    progress.set_step(settings.to_string());
-    let harms = scenarios::map_in_parallel(seeds, arguments.jobs.number(), &interrupt::may_begin, |seed| {
-        progress.add(1);
-        let moved = draws_moment.then(|| scripted::at_new_moment(scenario, seed));
-        harm(Case::new(moved.as_ref().unwrap_or(scenario), profile, seed), &interrupt::may_begin)
-    });
-    harms.into_iter().flatten().collect()
 }

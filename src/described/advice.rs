@@ -4,7 +4,7 @@ use crate::arguments::Detail;
 use crate::interrupt::may_go_on;
 use crate::misuse::Misuse;
 use crate::screen::Screen;
-use page::remedies::{NOT_TESTED, Remedies, Remedy, WHAT_TO_DO, WHY, general_advice};
+use remedies::{NOT_TESTED, Remedies, Remedy, WHAT_TO_DO, WHY, general_advice};
 use reports::account::{Account, Advice, Severity};
 use scenarios::cause::Effort;
 use scenarios::origin::is_own;
@@ -64,7 +64,11 @@ pub(crate) fn print_advice(
         );
     }
     paragraph(WHY, &why, screen)?;
-    let with_evidence = |remedy: &Remedy| format!("{} {}", remedy.text, remedies.evidence(remedy));
+    let with_evidence = |remedy: &Remedy| {
+        let gate = remedies.gate_of(remedy).map_or(String::new(), |gate| format!(" {gate}"));
+        let command = remedies.gate_command(remedy).map_or(String::new(), |it| format!("\nTo confirm it: {it}"));
+        format!("{} {}{gate}{command}", remedy.text, remedies.evidence(remedy))
+    };
     for remedy in &own {
         paragraph(WHAT_TO_DO, &with_evidence(remedy), screen)?;
     }

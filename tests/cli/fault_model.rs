@@ -70,7 +70,7 @@ fn each_old_write_and_the_undeclared_child_name_their_assumption_with_each_kind_
             let text = run(&folder, "simulate my.toml --profile hardened --property I-EX --seed 0 --trace my.trace", 1);
             let sentence = format!("That breaks assumption {assumption}.");
             assert_has(&text, &["Two hosts owned", &sentence]);
-            assert!(!text.contains("found no setting"), "{text}");
+            assert!(!text.contains("no setting that prevents"), "{text}");
             assert_has(&run(&folder, "replay my.trace", 0), &[&sentence]);
         }
     }

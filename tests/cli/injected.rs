@@ -80,7 +80,7 @@ fn harm_is_traced_to_its_own_host_and_time() {
     assert!(!text.contains("lost its storage"), "{text}");
     assert_has(&text, &["Its storage stayed slow", "`io_timeout = 26`"]);
     let text = run(&desk("reinstalled-host"), "simulate my.toml --seed 11", 1);
-    assert_has(&text, &["Why it happened. The mount", "Give all hosts `io_timeout = 19`"]);
+    assert_has(&text, &["Why it happened. io_timeout is 10 s on host C", "Give all hosts `io_timeout = 19`"]);
     assert_has(
         &run(&desk("crashes"), "gate my.toml --quick --seeds 16..20", 1),
         &["no live host has owned it", "known flaw", "No lease had a second owner"],

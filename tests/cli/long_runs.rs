@@ -22,20 +22,25 @@ fn text(bytes: &[u8]) -> String {
 }
 
 /// Whether a program already handles interrupts, and is in the middle of its work.
-fn works(child: &Child) -> bool {
+fn works(child: &Child, hundredths: u64) -> bool {
     let read = |file: &str| std::fs::read_to_string(format!("/proc/{}/{file}", child.id())).unwrap_or_default();
     let status = read("status");
     let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:")).unwrap_or("0").trim();
     let listens = u64::from_str_radix(caught, 16).is_ok_and(|caught| caught >> 1 & 1 == 1);
     // The processor time in user mode, in hundredths of a second.
     let used = read("stat").rsplit(')').next().and_then(|rest| rest.split_whitespace().nth(11)?.parse::<u64>().ok());
-    listens && used.is_some_and(|used| used >= 10)
+    listens && used.is_some_and(|used| used >= hundredths)
 }
 
 /// Starts a run, sends it a signal as soon as it works, and waits for its end.
 pub(crate) fn interrupted(arguments: &[&str], signal: &str) -> Output {
+    interrupted_after(10, arguments, signal)
+}
+
+/// The same, after so many hundredths of a second of processor time.
+pub(crate) fn interrupted_after(hundredths: u64, arguments: &[&str], signal: &str) -> Output {
     let child = command(LEASELAB, arguments).spawn().expect("it runs");
-    while !works(&child) {
+    while !works(&child, hundredths) {
         std::thread::yield_now();
     }
     crate::support::send_signal(signal, child.id());

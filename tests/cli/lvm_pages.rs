@@ -4,8 +4,8 @@ use crate::support::{folder, leaselab, leaselab_in, read, sample, stdout, unwrap
 use model::Action;
 use model::history::Property;
 use model::lvm::LvmStep;
-use page::remedies::Remedies;
 use page::{Explorer, Recording, RunPage};
+use remedies::Remedies;
 use reports::account::{Account, advice};
 use scenarios::{Case, Claim, Line, ProfileName, Renamed, Run, Scenario, Trace, catalogue, record, replay_run};
 

@@ -7,7 +7,7 @@ use crate::support::{
     sanlock_is_installed, width,
 };
 use model::history::Property;
-use page::remedies::Remedies;
+use remedies::Remedies;
 use reports::account::Account;
 use scenarios::{Case, ProfileName, Scenario, record, run_while};
 use std::cell::Cell;
@@ -93,7 +93,8 @@ fn headed(folder: &Path, command: &str, headline: &str) -> (String, String) {
 
 /// Does the same with the texts that a command has given.
 fn with_headline((terminal, page): (String, String), command: &str, headline: &str) -> (String, String) {
-    assert_eq!(terminal.lines().next(), Some(format!("{headline}.").as_str()), "{command}");
+    let lines = 1 + headline.len() / 80;
+    assert_eq!(terminal.lines().take(lines).collect::<Vec<_>>().join(" "), format!("{headline}."), "{command}");
     assert_eq!(page.lines().nth(2), Some(headline), "{command}");
     let wide = terminal.lines().find(|line| line.chars().count() > 80 && !line.starts_with("Again: "));
     assert_eq!(wide, None, "{command}");

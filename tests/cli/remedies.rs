@@ -1,6 +1,6 @@
 //! Tests that an answer blames only what has acted in its run, and that its remedy does no harm.
 
-use crate::support::{assert_has, folder, leaselab_in, printed, read, root, run, unwrapped};
+use crate::support::{assert_has, folder, leaselab_in, path, printed, read, root, run, unwrapped};
 
 const VM: &str = "resource = [{ name = 'db' }]\nvm = [{ name = 'db', on = 'A', lease = 'db' }]\n\
                   run = { duration = '500s', heal = false }\n";
@@ -24,8 +24,9 @@ fn no_remedy_has_an_io_timeout_that_is_too_long_for_the_watchdog() {
         for (watchdog, is_safe) in [(30, false), (60, true)] {
             let file = outage(&format!("cluster = {{ hosts = 2, watchdog = {watchdog} }}"), event);
             let text = failure("newcomer", &file, "--profile sanlock_5_1");
-            assert_eq!(text.contains("`io_timeout = "), is_safe, "{text}");
-            assert!(is_safe || !text.contains("leaselab tune") || text.contains("--watchdog 30"), "{text}");
+            let advised = text.split_once("`io_timeout = ").map(|(_, rest)| rest[..2].parse::<u32>().unwrap());
+            assert!(advised.map_or(!is_safe, |seconds| 2 * seconds < watchdog), "{text}");
+            assert!(is_safe || !text.contains("leaselab tune --") || text.contains("--watchdog 30"), "{text}");
         }
     }
 }
@@ -136,4 +137,41 @@ fn the_downtime_after_a_death_is_explained_by_the_wait_for_the_lease() {
     }
     let text = failure("death", &file.replace("lease = \"vm1\"", "").replace("= \"60s\"", "= \"5s\""), "");
     assert!(!text.contains("must wait"), "{text}");
+}
+
+/// Returns the output for a failing file, after its advice has turned the gate green.
+fn confirmed_advice(file: &str) -> String {
+    let text = run(root(), &format!("simulate {file} --seed 0"), 1);
+    let (_, command) = text.split_once("leaselab gate ").unwrap_or_else(|| panic!("{text}"));
+    run(root(), &format!("gate {} --quick FEW", command.lines().next().unwrap()), 0);
+    unwrapped(&text)
+}
+
+#[test]
+fn the_advised_settings_turn_the_gate_green() {
+    for (name, parts) in [
+        ("no-lease", ["The VM has no lease", "sanlock then kills the VM", "--set lease=true"]),
+        ("stays-paused", ["resume behaviour", "only if nobody starts", "--set resume=auto"]),
+        ("slow-disk", ["takes up to 15 s", "189 s instead of 141 s", "--set io_timeout=16"]),
+        ("paused-host", ["sanlock 3.8.5 has no setting for this", "171 s instead of 141 s", "--set watchdog=90"]),
+    ] {
+        assert_has(&confirmed_advice(&format!("tests/data/advice/{name}.toml")), &parts);
+    }
+}
+
+#[test]
+fn no_wait_is_advised_that_the_doctor_rejects() {
+    let folder = folder("remedies-doctor");
+    let file = "vm = [{}]\nrun.duration = '400s'\nevent = [{ at = '100s', do = 'cut', lasts = '120s' }]\n\
+                expect.never = ['failed-write']";
+    std::fs::write(folder.join("my.toml"), file).unwrap();
+    // no_path_retry = 25 alone would prevent the I/O error, but can reset hosts with an io_timeout of 10.
+    assert_has(&confirmed_advice(&format!("{} {OLD}", path(&folder, "my.toml"))), &["io_timeout=21,no_path_retry=32"]);
+}
+
+#[test]
+fn without_a_cure_the_advice_names_what_was_tried() {
+    let file = format!("{VM}event = [{{ at = '100s', host = 'A', do = 'power-loss' }}]\nexpect.max_downtime = '20s'");
+    let text = failure("in-vain", &file, OLD);
+    assert_has(&text, &["tried safe values of", "power_management", "io_timeout", "none prevented this"]);
 }

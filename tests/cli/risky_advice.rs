@@ -671,9 +671,15 @@ fn doctor_and_tune_give_risky_advice_only_with_its_evidence() {
 /// The string literals of the crates that give advice, without those of the table of procedures.
 static PROGRAM_TEXTS: LazyLock<Vec<String>> = LazyLock::new(|| {
     let mut texts = Vec::new();
-    for path in
-        ["src", "reports/src", "reports/page/src", "host-data/explain/src", "tools/doctor/src", "tools/tune/src"]
-    {
+    for path in [
+        "src",
+        "reports/src",
+        "reports/remedies/src",
+        "reports/page/src",
+        "host-data/explain/src",
+        "tools/doctor/src",
+        "tools/tune/src",
+    ] {
         literals(&root().join(path), &mut texts);
     }
     texts

@@ -81,7 +81,8 @@ fn simulate_explains_two_copies_of_a_machine() {
             from starting it.
 
             What to do. Give the VM a lease. A second copy then cannot start while the first
-            one holds it. With this change, the simulated run no longer fails.
+            one holds it. With this change, the simulated run no longer fails. 8 of the
+            gate's runs pass, too.
 
             The scenario lists such a failure under [expect], so it counts as exit status 0.
             vm-false-confirmation (without_leases), seed 92: I-ONE is violated, as expected
@@ -389,7 +390,7 @@ fn what_if_compares_two_timeouts() {
         "what-if vm-storage-loss --set io_timeout=10 --set io_timeout=20 --seeds 0..20",
         expect![[r#"
             status 0
-            With each setting, 20 VMs were killed in 20 runs.
+            With each setting, a VM was killed 20 times in 20 runs.
             io_timeout=10 has the shortest downtime.
 
             The outage lasts 300 s. Each setting got 20 runs of vm-storage-loss with sanlock
@@ -399,7 +400,7 @@ fn what_if_compares_two_timeouts() {
                                    ^ least bad
             Runs with lost leases  100.0 %        100.0 %
             VMs killed per run     1.00           1.00
-            Median downtime        143 s          305 s
+            Median downtime        145 s          303 s
 
             No run had a reset of a host or two owners of a lease.
 

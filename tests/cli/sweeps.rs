@@ -1,6 +1,9 @@
 //! `what-if --sweep`.
 
-use crate::support::{assert_has, assert_misuse, folder, json, leaselab_in, read, run};
+use crate::long_runs::interrupted_after;
+use crate::support::{
+    assert_has, assert_misuse, folder, json, leaselab_in, path, read, root, run, stdout, unwrapped, width,
+};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
@@ -32,7 +35,7 @@ fn the_edge_is_the_advice_of_tune_and_each_bad_point_can_be_repeated() {
     }
     assert_has(
         &read(&folder.join("s.html")),
-        &["good: 17 to 18", "The price if a host dies", "The file has 10, outside"],
+        &["good: 17 to 18", "The cost if a host dies", "The file has 10, outside"],
     );
     assert_has(&read(&folder.join("s.csv")), &["io_timeout,17,good,100,0,"]);
 }
@@ -88,6 +91,10 @@ fn a_drawn_range_names_the_sweep_and_bad_values_are_refused() {
         ("io_timeout=1..5", "from 3 to 255"),
         ("outage=10..20", "do = \"cut\""),
         ("io_timeout=5..9 --set io_timeout=7", "each key once"),
+        ("io_timeout=5,6 --sweep io_timeout=7,8", "each key once"),
+        ("io_timeout=5,6 --sweep watchdog=60 --sweep kill_grace=9", "one or two settings"),
+        ("io-timeout=5,6", "did you mean io_timeout?"),
+        ("power_loss=2min", "did you mean power-loss?"),
     ] {
         assert_misuse(&leaselab_in(&folder, &format!("what-if my.toml --sweep {options}")), &[words]);
     }
@@ -162,4 +169,119 @@ fn a_lesser_rule_counts_unless_the_file_expects_its_violation() {
         std::fs::write(folder.join("my.toml"), text).unwrap();
         assert_eq!(points(&folder, "io_timeout=30 --seeds 4..5")[0]["bad_runs"], bad_runs);
     }
+}
+
+const CLUSTER: &str = "ROOT/tests/data/sweep";
+
+#[test]
+fn several_files_give_a_window_whose_edges_the_gate_confirms() {
+    let folder = folder("sweep-window");
+    let (values, seeds) = width(("10,13,22", "--seeds 1"), ("11,12,18,19", ""));
+    let text =
+        run(&folder, &format!("what-if {CLUSTER} --sweep io_timeout={values} {seeds} --json s.json --csv s.csv"), 0);
+    assert_has(&text, &["no failure in either file", "array sets the lower limit", "host-dies sets the upper limit"]);
+    let all = json(&folder.join("s.json"));
+    let choices = all["choices"].as_array().unwrap();
+    assert_eq!([&choices[0]["limited_by"][0], &choices.last().unwrap()["limited_by"][0]], ["array", "host-dies"]);
+    assert_eq!(all["recommended"]["value"], choices[1]["value"]);
+    assert!(read(&folder.join("s.csv")).lines().next().unwrap().ends_with(",again,scenario"));
+    for (choice, point) in choices.iter().zip(all["files"][0]["points"].as_array().unwrap()) {
+        let wait = point["wait"].as_str().map_or(String::new(), |wait| format!(",{wait}"));
+        let set = format!("io_timeout={}{wait}", choice["value"].as_str().unwrap());
+        run(
+            &folder,
+            &format!("gate {CLUSTER} --fail-fast {seeds} --set {set}"),
+            i32::from(choice["standing"] == "bad"),
+        );
+    }
+    // The file has the wait that goes with its own io_timeout.
+    assert!(width(all["files"][0]["points"][0]["wait"].is_null(), true));
+}
+
+#[test]
+fn files_that_no_value_suits_together_are_named() {
+    let folder = folder("sweep-conflict");
+    let files = format!("{CLUSTER} ROOT/examples/outage.toml");
+    let text = run(&folder, &format!("what-if {files} --sweep io_timeout=10,25 --seeds 1 --json s.json"), 0);
+    assert_has(&text, &["No io_timeout of 10 to 25 passed in all files", "array needs 25, but host-dies needs 10"]);
+    assert_eq!(json(&folder.join("s.json"))["conflict"], serde_json::json!(["array", "host-dies"]));
+}
+
+#[test]
+fn two_settings_give_a_heat_map_that_names_what_the_release_lacks() {
+    let folder = folder("sweep-grid");
+    let grid = "--sweep io_timeout=10,25 --sweep watchdog=30,60 --seeds 1 --json s.json --csv s.csv --report s.html";
+    let text = run(&folder, &format!("what-if {CLUSTER}/host-dies.toml {grid}"), 0);
+    assert_has(
+        &text,
+        &["2 of 4 pairs", "io_timeout 10 with watchdog 60 costs least", "3.8.5 works only with a watchdog"],
+    );
+    let all = json(&folder.join("s.json"));
+    assert_eq!(standings(all["points"].as_array().unwrap()), ["good", "good", "bad", "bad"]);
+    assert_eq!([&all["second_setting"], &all["points"][2]["second_value"]], ["watchdog", "30"]);
+    assert_has(&read(&folder.join("s.html")), &["class=heat", "111 s*", "141 s</b>", "<td class=bad>downtime"]);
+    assert_eq!(read(&folder.join("s.csv")).lines().filter(|line| line.ends_with(",watchdog,30")).count(), 2);
+}
+
+#[test]
+fn a_watchdog_that_the_release_lacks_is_named_even_if_the_file_has_it() {
+    let folder = folder("sweep-own-watchdog");
+    let text = read(&root().join("tests/data/sweep/host-dies.toml"))
+        .replace("io_timeout = 10", "io_timeout = 14\nwatchdog = 30");
+    std::fs::write(folder.join("my.toml"), text).unwrap();
+    assert_has(
+        &run(&folder, "what-if my.toml --sweep watchdog=30 --seeds 1", 0),
+        &["3.8.5 works only with a watchdog"],
+    );
+}
+
+#[test]
+fn an_interrupted_sweep_keeps_its_finished_points() {
+    let folder = folder("sweep-interrupted");
+    let file = "vm = [{ lease = 'R1' }]\nevent = [{ at = '100s', do = 'cut', lasts = '5s' }]";
+    std::fs::write(folder.join("my.toml"), file).unwrap();
+    let [file, result] = ["my.toml", "s.json"].map(|name| path(&folder, name));
+    let arguments = ["what-if", &file, "--sweep", "outage=5s,900000s", "--seeds", "8", "-j1", "--json", &result];
+    let output = interrupted_after(100, &arguments, "-INT");
+    assert_eq!(output.status.code(), Some(3));
+    assert_has(&stdout(&output), &["Interrupted. outage 5s: no split brain", "1 of 2 choices were finished"]);
+    assert_eq!(standings(json(&folder.join("s.json"))["points"].as_array().unwrap()), ["good"]);
+}
+
+#[test]
+fn a_limit_on_time_that_is_kept_after_the_duration_holds_everywhere() {
+    let folder = folder("sweep-restart");
+    let file = "vm = [{ on = 'A', lease = 'R1', restart_within = '0s..260s' }]\n\
+                run = { profile = 'sanlock_3_8_5', duration = '300s' }\n\
+                event = [{ at = '240s', do = 'power-loss', host = 'A' }]";
+    std::fs::write(folder.join("my.toml"), file).unwrap();
+    run(&folder, "gate my.toml --seeds 2", 0);
+    let points = points(&folder, "io_timeout=10,30 --seeds 2");
+    assert_eq!(standings(&points), ["good", "bad"]);
+    assert!(points[0]["downtime_seconds_max"].as_f64() > Some(120.0));
+    assert_has(
+        &run(&folder, "what-if my.toml --set io_timeout=30 --seeds 2", 0),
+        &["The gate passes with the present"],
+    );
+}
+
+#[test]
+fn a_headline_counts_its_runs_and_says_that_a_known_bug_remains() {
+    let folder = folder("sweep-known-bug");
+    let example = read(&root().join("examples/three-faults.toml"));
+    std::fs::write(folder.join("my.toml"), example).unwrap();
+    let text = unwrapped(&run(&folder, "what-if my.toml --sweep io_timeout=30 --seeds 3 --report s.html", 0));
+    assert_has(&text, &["no split brain, kill or reset in 3 runs, but a known bug remains", "only make them rarer"]);
+    assert!(!read(&folder.join("s.html")).contains("Runs with a split brain"), "an empty plot is drawn");
+}
+
+#[test]
+fn the_axis_of_a_plot_fits_a_rare_harm() {
+    let folder = folder("sweep-axis");
+    let file = "cluster.hosts = 2\nvm = [{ lease = 'R1' }]\nrun.duration = '250s'\n\
+                event = [{ at = '100s', do = 'cut', lasts = '61s' }]";
+    std::fs::write(folder.join("my.toml"), file).unwrap();
+    let kills = points(&folder, "io_timeout=10 --seeds 50")[0]["kills"]["high"].as_f64().unwrap();
+    let page = read(&folder.join("s.html"));
+    assert!(kills < 0.3 && page.contains("<span>0 %</span>") && !page.contains("<span>100 %</span>"), "{kills}");
 }

@@ -2,7 +2,7 @@
 //! must not contradict each other, and a green gate must hide no harm.
 
 use crate::harness::{again, assert_same_verdicts};
-use crate::support::{depth, folder, is_wide, json, run, width};
+use crate::support::{depth, folder, is_wide, json, leaselab_in, run, width};
 use leaselab::Gate;
 use scenarios::{Case, RandomStream, Range, RunRequest, Scenario, map_in_parallel, moments};
 
@@ -78,6 +78,45 @@ fn judge_in_all_ways(number: u64, is_wide: bool) -> bool {
         }
     }
     true
+}
+
+/// Returns a file that may also have a limit on time, random faults or no limit at all, and an io_timeout to try.
+fn varied_file(number: u64) -> (String, u64) {
+    let (mut text, dice) = (users_file(1_000 + number), &mut RandomStream::new(number, "a variation"));
+    let time = dice.within(Range::new(60, 300));
+    if dice.one_in(2) {
+        text = text.replace("lease = 'db'", &format!("lease = 'db'\nrestart_within = '0s..{time}s'"));
+        text = text.replace("standby = ['B']", &format!("standby = ['B']\nactive_within = '0s..{time}s'"));
+    }
+    if dice.one_in(2) {
+        text.truncate(text.find("[expect]").unwrap());
+    }
+    let faults = ["", "", "latency = '1ms..2s'", "power-loss = { every = '300s' }", "io-error = { one_in = 200 }"];
+    (format!("{text}[faults]\n{}\n", dice.one_of(&faults).unwrap()), dice.within(Range::new(5, 20)))
+}
+
+/// Returns the ruling of the gate.
+fn ruling_of_all(number: u64) -> String {
+    let (folder, (text, io_timeout)) = (folder(&format!("one-ruling-{number}")), varied_file(number));
+    std::fs::write(folder.join("my.toml"), &text).unwrap();
+    let (set, options) = (format!("io_timeout={io_timeout}"), "--seeds 4 -j1 --json out.json");
+    run(&folder, &format!("what-if my.toml --sweep {set} --set no_path_retry=12 {options}"), 0);
+    let point = json(&folder.join("out.json"))["points"][0].clone();
+    run(&folder, &format!("what-if my.toml --set {set},no_path_retry=12 --set io_timeout=3 {options} --force"), 0);
+    let column = json(&folder.join("out.json"))["columns"][0].clone();
+    leaselab_in(&folder, &format!("gate my.toml --quick --set {set},no_path_retry=12 {options} --force"));
+    let ruling = json(&folder.join("out.json"))["results"].as_array().unwrap().last().unwrap()["verdict"].clone();
+    assert_eq!([&point["gate"], &column["gate"]], [&ruling; 2], "{set}: {text}");
+    // Their own runs can only add to what the gate has found.
+    assert!(ruling == "holds" || point["standing"] != "good" && column["verdict"] != "holds", "{set}: {text}");
+    println!("RULINGS {number} {ruling} {} {}", column["verdict"], point["standing"]);
+    ruling.as_str().unwrap().to_owned()
+}
+
+#[test]
+fn gate_comparison_and_sweep_give_one_ruling() {
+    let rulings = map_in_parallel(width(6..10, depth(0..12, 0..200)), 2, &|| true, ruling_of_all);
+    assert!(["holds", "violated"].iter().all(|ruling| rulings.iter().any(|it| it == ruling)), "{rulings:?}");
 }
 
 #[test]

@@ -109,7 +109,8 @@ fn a_wrong_setting_is_misuse_in_one_line() {
     for (arguments, words) in [
         ("vm-storage-loss --set io_timeout", "as in io_timeout=20"),
         ("vm-storage-loss --set io_timeout=1", "io_timeout: expected"),
-        ("vm-storage-loss --set io_timout=20", "none of io_timeout, watchdog"),
+        ("vm-storage-loss --set io_timout=20", "did you mean io_timeout?"),
+        ("vm-storage-loss --set colour=20", "none of io_timeout, watchdog"),
         ("vm-storage-loss --set no_path_retry=x", "a number, fail or queue"),
         ("vm-storage-loss --set watchdog=30 --seeds 5..5", "--seeds"),
         ("vm-power-loss --set io_timeout=20 --outage 90s", "expected an [[event]] with do = \"cut\""),

@@ -169,7 +169,7 @@ fn a_fault_of_sanlocks_own_io_says_that_it_spares_the_vms() {
 #[test]
 fn a_rare_split_brain_keeps_a_setting_from_being_best_or_advised() {
     for (file, setting, seeds) in
-        [("rare-split-brain", "io_timeout=29", "60..80"), ("split-brain-in-1000-runs", "io_timeout=20", "20..40")]
+        [("rare-split-brain", "io_timeout=29", "160..180"), ("split-brain-in-1000-runs", "io_timeout=20", "20..40")]
     {
         let folder = folder("pairs-split-brain");
         let found = what_if(&folder, &format!("{DATA}/{file}.toml --set {setting} --seeds {seeds}"));
@@ -179,4 +179,8 @@ fn a_rare_split_brain_keeps_a_setting_from_being_best_or_advised() {
         let page = read(&folder.join("out.html"));
         assert!(page.contains("more split brain") && !page.contains("Consider io_timeout"), "{file}");
     }
+    // With these seeds, only the gate's further runs have the split brain.
+    let command = format!("what-if {DATA}/rare-split-brain.toml --set io_timeout=29 --seeds 140..160");
+    let text = unwrapped(&stdout(&leaselab_in(&folder("pairs-split-brain"), &command)));
+    assert!(text.contains("it had more split brain") && !text.contains("No run had"), "{text}");
 }

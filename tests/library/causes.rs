@@ -1,8 +1,8 @@
 //! A page names the cause that was put into a run, or none.
 
 use crate::support::depth;
-use page::remedies::{Culprit, Key, Remedies};
 use page::{Explorer, RunPage};
+use remedies::{Culprit, Key, Remedies};
 use reports::account::Account;
 use scenarios::{Behaviours, Case, ProfileName, Scenario, Trace, Verdict, record};
 
@@ -135,7 +135,7 @@ fn a_rare_kill_is_blamed_on_the_nfs_timeout() {
     let run = run_of(&parse(FILER), ProfileName::Sanlock385, 86).expect("db is killed");
     let (named, page) = page_of(&run);
     assert_eq!(named, Some(Culprit::Setting(Key::FailsAfter)));
-    assert!(page.contains("The NFS timeout") && page.contains("102s") && !page.contains("libvirt releases"));
+    assert!(page.contains("The NFS timeout") && page.contains("135 s") && !page.contains("libvirt releases"));
 }
 
 #[test]

@@ -64,7 +64,8 @@ fn check_calls(with_sanlock: bool, all: &Path) {
 fn name(spelling: &str) -> &str {
     let words = || spelling.split(' ').map(|word| word.trim_end_matches(','));
     let flag = words().take_while(|word| word.starts_with('-')).last();
-    flag.unwrap_or(spelling)
+    // An argument may come to take several values.
+    flag.unwrap_or(spelling).trim_end_matches("...")
 }
 
 /// So the table is complete at each release. The promise does not cover what only the feature `mutants` offers.

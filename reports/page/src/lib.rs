@@ -6,7 +6,6 @@
 
 pub mod availability;
 mod ballot;
-mod cause;
 mod checks;
 mod conflicts;
 #[cfg(test)]
@@ -21,7 +20,6 @@ pub mod perfetto;
 mod recorder;
 mod recording;
 mod released;
-pub mod remedies;
 mod run;
 mod settings;
 mod survey;
@@ -35,4 +33,5 @@ pub use explorer::{Explorer, run_as_json};
 pub use recording::{Recording, VerdictText};
 #[doc(hidden)]
 pub use released::*;
+pub use remedies;
 pub use run::{Evidence, RunPage};

@@ -3,11 +3,11 @@
 use crate::Explorer;
 use crate::engines;
 use crate::explorer::Surroundings;
-use crate::remedies::{Count, NOT_TESTED, Proof, Remedies, Remedy, WHAT_TO_DO, WHY};
 use crate::settings;
 use crate::timeline::{Timeline, seconds};
 use lease_core::printable::shown;
 use model::Instant;
+use remedies::{Count, NOT_TESTED, Proof, Remedies, Remedy, WHAT_TO_DO, WHY};
 use reports::account::{Account, Clock, Fact, Names, Severity};
 use scenarios::{Trace, Verdict};
 use text::html;
@@ -372,7 +372,7 @@ fn fact_markup(fact: &Fact) -> Html {
 /// runs, such as "the lease".
 fn remedy_item(remedy: &Remedy, change: &str, all: &Remedies) -> Html {
     let proof = match &remedy.proof {
-        Some(_) if all.fork.is_some() && change == THIS_CHANGE => html!("{}", all.evidence(remedy)),
+        Some(_) if all.has_fork() && change == THIS_CHANGE => html!("{}", all.evidence(remedy)),
         Some(Proof { without: Count { runs: 1, found: 1, .. }, with, .. }) if with.is_never() => {
             html!("Tested on this run alone, which does not fail with {}.", change)
         }
@@ -387,13 +387,16 @@ fn remedy_item(remedy: &Remedy, change: &str, all: &Remedies) -> Html {
         }
         None => html!("{}", NOT_TESTED),
     };
+    let gate = all.gate_of(remedy).map(|gate| html!(" {}", with_code(&gate))).unwrap_or_default();
+    let proof = html!("{}{}", proof, gate);
     let steps = remedy.procedures.iter().map(|procedure| procedure.html()).collect::<Html>();
     html!(
-        "<li><h3>{}</h3> <p>{}</p> {}<p class=proof>{}</p></li>\n",
+        "<li><h3>{}</h3> <p>{}</p> {}<p class=proof>{}</p>{}</li>\n",
         remedy.title,
         with_code(&remedy.text),
         steps,
-        proof
+        proof,
+        all.gate_command(remedy).map(command).unwrap_or_default()
     )
 }
 

@@ -1,84 +1,17 @@
 //! Describes the cluster of a run for its page: the scenario, and the settings that the seed has given its hosts.
 
 use lease_core::printable::shown;
-use model::setup::{Device, Host, HostSetup, Setup};
+use model::setup::{Host, Setup};
+use remedies::hosts::{Setting, ordered};
 use reports::account::Names;
 use scenarios::{GroupPlan, LockspacePlan, Scenario};
 use text::html;
 use text::html::{Html, Row, table};
 use text::number::counted;
 
-/// The largest numbers of hosts in a sentence, and in the table.
+/// The largest numbers of volume groups in sentences, and of hosts in the table.
 const NAMED_MAX: usize = 4;
 const LISTED_MAX: usize = 16;
-
-/// A setting of a host.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Setting {
-    IoTimeout,
-    WatchdogTimeout,
-    KillGrace,
-    Drift,
-    HostId,
-    HostName,
-}
-
-impl Setting {
-    /// Names the setting within a sentence.
-    fn name(self) -> &'static str {
-        match self {
-            Setting::IoTimeout => "io_timeout",
-            Setting::WatchdogTimeout => "the watchdog timeout",
-            Setting::KillGrace => "kill_grace",
-            Setting::Drift => "the drift of the clock",
-            Setting::HostId => "the host id",
-            Setting::HostName => "our_host_name",
-        }
-    }
-
-    /// Formats the value of the setting on a host. Of several lockspaces, the first one counts.
-    fn value(self, host: &HostSetup) -> String {
-        let (member, parameters) = (host.memberships.first(), &host.config.parameters);
-        let timeout = parameters.watchdog_fire_timeout;
-        match self {
-            Setting::IoTimeout => member.map_or("unset".to_owned(), |member| format!("{} s", member.io_timeout)),
-            Setting::HostId => member.map_or("unset".to_owned(), |member| member.host_id.to_string()),
-            Setting::KillGrace => format!("{} s", parameters.kill_grace),
-            Setting::Drift => format!("{} ppm", host.drift_ppm),
-            Setting::HostName => format!("\"{}\"", host.config.host_name.shown()),
-            Setting::WatchdogTimeout => match host.device {
-                _ if !parameters.use_watchdog => "off".to_owned(),
-                Device::Exact => format!("{timeout} s"),
-                Device::Late { percent } => format!("{timeout} s (the device takes {percent} % of that)"),
-                Device::Broken => format!("{timeout} s (the device is broken)"),
-                Device::FrozenWithHost => format!("{timeout} s (the device pauses with the host)"),
-            },
-        }
-    }
-
-    /// States the values of the setting, such as "io_timeout is 30 s on node1 and 10 s on node2". Two or more hosts
-    /// `concerned` are the only ones named. Otherwise the other hosts follow.
-    pub(crate) fn values(self, setup: &Setup, concerned: &[Host]) -> String {
-        let value = |host: Host| self.value(&setup.hosts[usize::from(host.0)]);
-        let hosts = ordered(setup, concerned);
-        if let [first, others @ ..] = &hosts[..]
-            && others.iter().all(|other| value(*other) == value(*first))
-        {
-            return format!("{} is {} on all hosts", self.name(), value(*first));
-        }
-        let named = hosts.iter().take(if concerned.len() > 1 { concerned.len() } else { NAMED_MAX });
-        let mut parts =
-            named.map(|host| format!("{} on {}", value(*host), Names(setup).host(*host))).collect::<Vec<_>>();
-        let last = parts.pop().unwrap_or_default();
-        format!("{} is {} and {last}", self.name(), parts.join(", "))
-    }
-}
-
-/// Returns all hosts, beginning with those `concerned`.
-fn ordered(setup: &Setup, concerned: &[Host]) -> Vec<Host> {
-    let others = (0..setup.hosts.len()).map(|host| Host(host as u8)).filter(|host| !concerned.contains(host));
-    concerned.iter().copied().chain(others).collect()
-}
 
 /// Says what a scenario is about: its title, or the size of its cluster if it has none.
 pub(crate) fn description(scenario: &Scenario) -> String {

@@ -14,7 +14,12 @@ pub fn page(comparison: &Comparison, title: &str, again: &str) -> String {
     let panels = figures.iter().filter(|figure| figure.is_drawn).map(|figure| panel(comparison, figure, winner));
     let chart = html!("<div class=panels>{}</div>\n", panels.collect::<Html>());
     let never = comparison.never().map(|text| html!("<p>{}</p>", text)).unwrap_or_default();
-    let pairs = comparison.pairs().into_iter().map(|text| html!("<p>{}</p>", text)).collect::<Html>();
+    let pairs = comparison
+        .gate_line()
+        .into_iter()
+        .chain(comparison.pairs())
+        .map(|text| html!("<p>{}</p>", text))
+        .collect::<Html>();
     let caption = html!("<p class=small>{}</p>", comparison.caption());
     let warning = if comparison.has_volumes {
         NEW_TIMEOUT.instructions(&Names::default()).html()

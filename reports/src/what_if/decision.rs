@@ -2,6 +2,7 @@
 
 use super::pairs::Kind;
 use super::{Column, Comparison};
+use crate::results::CampaignVerdict::Holds;
 
 /// Why columns were ruled out.
 enum Reason {
@@ -117,6 +118,7 @@ impl Comparison {
         contest.prefer_least(Kind::TwoOwnersSeconds);
         contest.prefer_least(Kind::SplitBrains);
         contest.prefer_least(Kind::BreaksLimits);
+        contest.prefer("passes the gate", |column| column.verdict.is_none() || column.gate == Some(Holds));
         contest.prefer_least(Kind::Resets);
         if !self.is_incident {
             contest.prefer_least(Kind::Killed);
@@ -178,7 +180,8 @@ impl Comparison {
     /// Whether a column has shown more split brain than another. The difference need not be clear: a split brain is
     /// often too rare for that, and a single one can destroy data.
     pub(super) fn has_more_split_brain(&self, column: &Column) -> bool {
-        let amount = |column: &Column| (column.two_owners_seconds.value, column.split_brains.value);
+        let amount =
+            |column: &Column| (column.two_owners_seconds.value, column.split_brains.value, column.gate_has_split_brain);
         self.telling_columns().any(|other| amount(other) < amount(column))
     }
 

@@ -2,6 +2,7 @@
 
 use super::decision::Decision;
 use super::{Column, Comparison};
+use crate::results::CampaignVerdict::{Holds, NotExercised, Violated};
 use text::number::counted;
 
 impl Comparison {
@@ -118,6 +119,22 @@ impl Comparison {
              then resets its whole host. `leaselab tune` states the no_path_retry or the mount options that fit."
         );
         self.columns.iter().any(|column| column.can_reset_hosts).then_some(text)
+    }
+
+    /// Says with which settings the gate passes. `None`: it was not asked, or passes a file without limits.
+    pub fn gate_line(&self) -> Option<String> {
+        self.columns.iter().find(|column| column.verdict.is_some() || column.gate == Some(Violated))?;
+        let clause = |(verdict, words)| {
+            let columns = self.columns.iter().filter(|column| column.gate == Some(verdict));
+            match &columns.map(Column::name_within).collect::<Vec<_>>()[..] {
+                [] => None,
+                all if all.len() == self.columns.len() => Some(format!("{words} with each setting")),
+                names => Some(format!("{words} with {}", names.join(" and "))),
+            }
+        };
+        let rulings = [(Holds, "passes"), (Violated, "fails"), (NotExercised, "cannot test the file")];
+        let clauses = rulings.into_iter().filter_map(clause).collect::<Vec<_>>();
+        (!clauses.is_empty()).then(|| format!("The gate {}.", clauses.join(", and ")))
     }
 
     /// Explains the words of the table and its marks, in sentences.

@@ -136,9 +136,11 @@ impl Comparison {
         let is_absent = |measure: Measure| self.columns.iter().filter_map(measure).all(|harm| harm.value == 0.0);
         let absent = harms.into_iter().filter(|(_, measure)| is_absent(*measure)).map(|(words, _)| words);
         let absent = absent.collect::<Vec<_>>();
+        let runs =
+            if self.columns.iter().any(|column| column.gate_has_split_brain) { "run of the table" } else { "run" };
         Some(match absent.split_last()? {
-            (only, []) => format!("No run had {only}."),
-            (last, others) => format!("No run had {} or {last}.", others.join(", ")),
+            (only, []) => format!("No {runs} had {only}."),
+            (last, others) => format!("No {runs} had {} or {last}.", others.join(", ")),
         })
     }
 

@@ -66,10 +66,7 @@ impl Comparison {
         let runs = counted(self.runs, "run");
         let total = |mean: Estimate, noun: &str| counted((mean.value * self.runs as f64).round() as u64, noun);
         let thing = self.things().trim_end_matches('s');
-        let killed = |harm: Estimate| {
-            let were = if harm.value * (self.runs as f64) < 1.5 { "was" } else { "were" };
-            format!("{} {were} killed in {runs}", total(harm, thing))
-        };
+        let killed = |harm: Estimate| format!("a {thing} was killed {} in {runs}", total(harm, "time"));
         let harms: [(Measure, Words<'_>); 8] = [
             (|column| column.volumes_written_twice, &|harm| {
                 format!("two hosts wrote to {} in {runs}", total(harm, "volume"))
@@ -80,9 +77,13 @@ impl Comparison {
             (|column| Some(column.split_brains), &|harm| {
                 format!("{} of {} had a split brain", total(harm, "run"), self.runs)
             }),
-            (|column| Some(column.resets), &|harm| format!("the watchdog reset {} in {runs}", total(harm, "host"))),
+            (|column| Some(column.resets), &|harm| {
+                format!("the watchdog reset a host {} in {runs}", total(harm, "time"))
+            }),
             (|column| Some(column.killed), &killed),
-            (|column| Some(column.never_joined), &|harm| format!("{} never joined in {runs}", total(harm, "host"))),
+            (|column| Some(column.never_joined), &|harm| {
+                format!("a host failed to join {} in {runs}", total(harm, "time"))
+            }),
             (|column| Some(column.lost_leases), &|harm| {
                 format!("a host lost its leases in {} of {}", total(harm, "run"), self.runs)
             }),
@@ -104,6 +105,10 @@ impl Comparison {
         Some(format!("With {}, {text}", if is_equal { "each setting" } else { column.name_within() }))
     }
 
+    pub(super) fn needs_newer_sanlock(&self, column: &Column) -> bool {
+        self.profile == ProfileName::Sanlock385.id() && column.watchdog != FIXED_WATCHDOG
+    }
+
     /// Returns what the figures do not show, as paragraphs.
     pub fn cautions(&self) -> Vec<String> {
         let mut cautions = Vec::new();
@@ -122,8 +127,7 @@ impl Comparison {
                 self.watchdog
             ));
         }
-        let is_changed = |column: &Column| ![self.watchdog, FIXED_WATCHDOG].contains(&column.watchdog);
-        if self.profile == ProfileName::Sanlock385.id() && self.columns.iter().any(is_changed) {
+        if self.columns.iter().any(|column| self.needs_newer_sanlock(column)) {
             cautions.push(format!(
                 "The real sanlock 3.8.5 works only with a watchdog timeout of {FIXED_WATCHDOG} s. Another one needs a \
                  release that has watchdog_fire_timeout in sanlock.conf, and must be the same on all hosts."

@@ -1,7 +1,7 @@
 //! Gives a scenario other settings or behaviours. They are written into the text of its file, which is then read again,
 //! so they are checked like the values of any file.
 //!
-//! A *setting* is a key of the hosts, the lockspaces, the volume groups or the machines' manager, or multipath's
+//! A *setting* is a key of the hosts, the lockspaces, the volume groups the VMs or their manager, or multipath's
 //! `no_path_retry`, a mount option of NFS, `reconnect`, `outage`, `outage_delay`, or a latency or a fault.
 
 pub mod delay;
@@ -10,10 +10,14 @@ mod length;
 mod lvm;
 mod storage;
 mod times;
+mod vms;
 mod watchdog;
 
 use crate::behaviours::Behaviours;
+use crate::faults::Fault;
+use crate::language::keys;
 use crate::moments::LENGTH_KEY;
+use crate::nearest::nearest;
 use crate::origin::with_text;
 use crate::profile::ProfileName;
 use crate::reader::MistakeKind;
@@ -46,6 +50,13 @@ impl Settings {
         self.0.iter().find(|(name, _)| key_of(name) == key).map(|(_, value)| value.as_str())
     }
 
+    /// Returns these settings with the `later` ones, which replace those with the same key.
+    #[doc(hidden)]
+    pub fn and(&self, later: &Settings) -> Settings {
+        let kept = self.0.iter().filter(|(name, _)| later.value(key_of(name)).is_none());
+        Settings(kept.chain(&later.0).cloned().collect())
+    }
+
     fn without(&self, key: &str) -> Settings {
         Settings(self.0.iter().filter(|(name, _)| name != key).cloned().collect())
     }
@@ -54,6 +65,17 @@ impl Settings {
 /// Returns the key of a scenario file for which the name of a setting stands.
 fn key_of(name: &str) -> &str {
     OTHER_NAMES.iter().find(|(other, _)| *other == name).map_or(name, |(_, key)| key)
+}
+
+/// Returns the setting that an unknown `key` is a misspelling of.
+fn respelled(key: &str) -> Option<&'static str> {
+    let own = [&OF_HOSTS[..], &OF_LOCKSPACES, &[retries::KEY], &storage::KEYS, &vms::KEYS, &lvm::OF_GROUPS].concat();
+    if own.contains(&key) || faults::is_key(key) || key == "lvm" {
+        return None;
+    }
+    let of_manager = keys().into_iter().filter(|it| it.table == "manager").map(|it| it.key);
+    let faults = Fault::ALL.iter().map(|fault| fault.id()).chain(["latency"]);
+    nearest(key, of_manager.chain(own).chain(faults)).filter(|meant| *meant != key)
 }
 
 impl FromStr for Settings {
@@ -203,6 +225,9 @@ impl Scenario {
         let known = [&OF_HOSTS[..], &OF_LOCKSPACES].concat().join(", ");
         for (name, text) in &settings.0 {
             let key = key_of(name);
+            if let Some(meant) = respelled(key) {
+                return Err(format!("expected a known setting, found {key:?} (did you mean {meant}?)"));
+            }
             // The value is a number, a boolean, or else a text.
             let value = text.parse().map(Value::Integer).or_else(|_| text.parse().map(Value::Boolean));
             let value = value.unwrap_or_else(|_| Value::from(text.as_str()));
@@ -213,6 +238,8 @@ impl Scenario {
                 faults::set(&mut file, key, value)?;
             } else if storage::KEYS.contains(&key) {
                 storage::set(&mut file, key, value)?;
+            } else if vms::KEYS.contains(&key) && !self.vms.is_empty() {
+                vms::set(&mut file, key, value, self)?;
             } else if OF_HOSTS.contains(&key) {
                 // A key of a single host would override that of `[cluster]`.
                 tables_mut(&mut file, "host").for_each(|host| drop(host.remove(key)));
@@ -248,7 +275,8 @@ impl Scenario {
         let changed = parse(&file).map_err(|bad| match bad.kind {
             // An unknown key was taken for one of `[manager]`, so the error lists only the keys of that table.
             MistakeKind::UnknownKey if !settings.0.iter().all(|(key, _)| faults::is_key(key)) => {
-                format!("none of {known}, no_path_retry, {}; {}", storage::KEYS.join(", "), bad.what)
+                let others = [&storage::KEYS[..], &vms::KEYS].concat().join(", ");
+                format!("none of {known}, no_path_retry, {others}; {}", bad.what)
             }
             _ => bad.what,
         })?;

@@ -3,7 +3,7 @@
 //! A caller states its [`Evidence`] in full, because that type has no default. It gets a *ruling*: the verdict with its
 //! reason. Only [`Ruling::is_green`] says that a scenario has passed.
 
-use crate::study::tested::{Tested, limits_time};
+use crate::study::tested::Tested;
 use scenario_file::scenario::{Expected, Scenario};
 use scenario_file::unused::unused;
 
@@ -90,10 +90,11 @@ impl Gaps {
         }
     }
 
-    /// Returns a sentence if the file demands something that runs without checks cannot judge. They only measure harm.
-    pub fn of_unchecked_runs(scenario: &Scenario) -> Option<String> {
-        let sentence = "restart_within and active_within are not judged here. `leaselab gate` judges them.";
-        limits_time(scenario).then(|| sentence.to_owned())
+    /// Returns the first gap, as a part of a sentence.
+    pub fn first(&self) -> Option<String> {
+        let never = self.never_happened.iter().map(|what| format!("{what} never happened"));
+        let ignored = self.ignored.iter().map(|sentence| sentence.trim_end_matches('.').to_owned());
+        ignored.chain(self.doubts.iter().map(|(doubt, _)| doubt.clone())).chain(never).next()
     }
 
     pub fn is_empty(&self) -> bool {

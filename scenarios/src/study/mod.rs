@@ -6,8 +6,10 @@ pub(crate) mod campaign;
 pub(crate) mod check;
 pub(crate) mod confirm;
 pub(crate) mod estimate;
+pub(crate) mod experiment;
 pub(crate) mod guided;
 pub(crate) mod judge;
+pub(crate) mod judgement;
 pub(crate) mod likelihood;
 #[cfg(feature = "mutants")]
 pub(crate) mod mutants;

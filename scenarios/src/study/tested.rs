@@ -121,7 +121,9 @@ impl Tested {
             let counts = match spot.kind {
                 SpotKind::NeverRan => true,
                 // Without limits there is no overtime, so a few runs end just after a late boot or join.
-                SpotKind::NotCalm => !has_random_faults(scenario) && 2 * spot.runs > self.runs,
+                SpotKind::NotCalm => {
+                    !has_random_faults(scenario) && !moments::has_limits(scenario) && 2 * spot.runs > self.runs
+                }
                 SpotKind::LateEvent => !has_random_faults(scenario),
                 _ => false,
             };
@@ -342,7 +344,7 @@ fn bears_on_limits(kind: SpotKind, scenario: &Scenario) -> bool {
 }
 
 /// Whether the scenario has `restart_within` or `active_within`.
-pub(super) fn limits_time(scenario: &Scenario) -> bool {
+fn limits_time(scenario: &Scenario) -> bool {
     with_time_limit(scenario).next().is_some()
 }
 

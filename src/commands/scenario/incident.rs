@@ -16,7 +16,7 @@ use inputs::excerpt::signs;
 use lease_core::printable::shown;
 use model::history::Property;
 use model::setup::{Host, Process};
-use page::remedies;
+
 use reports::account::{Account, LogLine, SECOND, Subject};
 use scenarios::{Case, Run as _, Scenario};
 use std::path::Path;

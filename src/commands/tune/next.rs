@@ -6,7 +6,7 @@ use crate::selection::command_line;
 use lease_core::printable::quoted;
 use reports::account::harm;
 use reports::availability::Availability;
-use scenarios::{Case, Scenario};
+use scenarios::{Experiment, RunKind, Runner, Scenario};
 use std::fmt::Write as _;
 use text::html::Html;
 use text::wrap::paragraph;
@@ -14,7 +14,6 @@ use tune::answer::{Answer, Outages};
 use tune::formulas::Setting;
 use tune::kinds::RUNS;
 use tune::scenario::Trial;
-use tune::scripted;
 use tune::wait::Wait;
 
 /// Reads a scenario of a trial. Fails if no simulated host can have its settings.
@@ -103,10 +102,9 @@ pub(super) fn availability(trial: &Trial, jobs: usize) -> Option<Html> {
     let mut curves = Vec::new();
     for choice in &choices {
         let variant = scenario.with_settings(&choice.parse().ok()?).ok()?;
-        let runs = scenarios::map_in_parallel(0..RUNS, jobs, &|| true, |seed| {
-            harm(Case::new(&scripted::at_new_moment(&variant, seed), variant.sanlock_profile(), seed), &|| true)
-        });
-        curves.push((choice.as_str(), Availability::of(&runs.into_iter().flatten().collect::<Vec<_>>(), &variant)));
+        let experiment = Experiment::of(&variant, variant.sanlock_profile());
+        let runs = experiment.sample(RunKind::Moved, 0..RUNS, Runner::new(jobs), |case| harm(case, &|| true));
+        curves.push((choice.as_str(), Availability::of(&runs, &variant)));
     }
     let things = if scenario.lvm.is_empty() { "VMs" } else { "volumes" };
     let note = format!(

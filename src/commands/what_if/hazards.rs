@@ -1,7 +1,6 @@
 //! Decides which [`Hazard`] speaks against a choice, and which is only a warning about the file.
 
 use super::Work;
-use super::sweep::is_swept;
 use scenarios::Scenario;
 use tune::hazard::{Hazard, has_hasty_newcomers};
 use tune::scripted;
@@ -25,9 +24,9 @@ impl Work<'_> {
 
     /// Returns those that the file has anyway, and that no choice is about or removes.
     fn common_hazards(&self) -> Vec<Hazard> {
-        let is_chosen = |key: &&str| match self.arguments.sweep {
-            Some(_) => is_swept(self.choices[0], key),
-            None => *key == "no_path_retry" && self.choices.iter().any(|choice| choice.value(key).is_some()),
+        let is_chosen = |key: &&str| match self.arguments.sweep.is_empty() {
+            false => self.arguments.is_swept(key),
+            true => *key == "no_path_retry" && self.choices.iter().any(|choice| choice.value(key).is_some()),
         };
         let all_have =
             |it: &Hazard| self.variants.iter().all(|variant| Hazard::all_of(variant, self.profile).contains(it));

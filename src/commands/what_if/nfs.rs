@@ -6,7 +6,7 @@ use scenarios::{Scenario, Settings, StorageKind};
 use tune::words::listed;
 
 /// Returns a paragraph for each price, with the storages and the choices that have it.
-pub(super) fn warnings(choices: &[&Settings], variants: &[Scenario]) -> Vec<String> {
+pub(super) fn warnings(choices: &[Settings], variants: &[Scenario]) -> Vec<String> {
     let (storages, mut paragraphs) = (&variants[0].storages, Vec::new());
     for price in [SOFT_LATE_WRITES, NFS_3_LATE_WRITES, HARD_RISK, NFS_4_RESETS] {
         let mut places = Vec::new();

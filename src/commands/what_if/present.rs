@@ -41,7 +41,7 @@ fn stated(scenario: &Scenario, key: &str) -> Option<f64> {
     }))
 }
 
-fn common(mut values: impl Iterator<Item = Option<f64>>) -> Option<f64> {
+pub(super) fn common(mut values: impl Iterator<Item = Option<f64>>) -> Option<f64> {
     let first = values.next()?;
     first.filter(|_| values.all(|other| other == first))
 }

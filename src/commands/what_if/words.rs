@@ -39,8 +39,9 @@ pub(super) fn print(
     }
     screen.prose(&format!("\n{caption}\n\n{}", table(comparison, is_verbose).trim_start_matches('\n')))?;
     let remarks = comparison
-        .pairs_with(is_verbose)
+        .gate_line()
         .into_iter()
+        .chain(comparison.pairs_with(is_verbose))
         .chain(comparison.never())
         .chain(faults.to_vec())
         .collect::<Vec<_>>();
@@ -60,45 +61,56 @@ pub(super) fn print(
     screen.titled("Not tested", ONLY_THIS)
 }
 
+/// `faults` has the sentences about the faults of the runs.
 pub(super) fn print_sweep(
     sweep: &Sweep,
-    work: &Work<'_>,
-    runs: &[Vec<Harm>],
+    faults: &[String],
+    is_verbose: bool,
     screen: &mut Screen,
 ) -> Result<(), Misuse> {
-    let is_verbose = work.arguments.verbose;
-    screen.long_headline(crate::colour::severity_if(false, !sweep.has_good_value()), &[sweep.headline() + "."])?;
-    let (titles, rows) = sweep.table(is_verbose);
-    let table = folded(&columns(&titles.iter().map(String::as_str).collect::<Vec<_>>(), &rows), WIDTH);
+    let needs_care =
+        sweep.recommended().is_none() || sweep.is_interrupted || sweep.files.iter().any(|it| it.has_split_brains);
+    screen.long_headline(crate::colour::severity_if(false, needs_care), &[sweep.headline() + "."])?;
     let lead = sweep.lead().join(" ");
     if !lead.is_empty() {
         screen.prose(&lead)?;
     }
-    screen.prose(&format!("\n{}", table.trim_start_matches('\n')))?;
-    for sentence in faults(work, runs) {
-        screen.prose(&sentence)?;
+    let mut tables = vec![(String::new(), sweep.table(is_verbose))];
+    if sweep.is_grid() && sweep.failover_curve().is_some() {
+        tables[0].0 = "A good pair shows the time of its failover, and another why it is not good:\n".to_owned();
+    } else if is_verbose && !sweep.is_grid() && sweep.files.len() > 1 {
+        tables.extend((0..sweep.files.len()).map(|file| (sweep.name_of(file) + ":\n", sweep.table_of(file, true))));
     }
-    let commands = sweep.commands(is_verbose);
-    if !commands.is_empty() {
-        screen.say("\nTo see a bad run:\n")?;
-        screen.lines(&commands.iter().map(|command| format!("  {command}\n")).collect::<Vec<_>>().concat())?;
+    for (caption, (titles, rows)) in tables {
+        // A title that ends in a blank aligns its column to the left.
+        let titles = titles.into_iter().map(|title| title + " ").collect::<Vec<_>>();
+        let table = folded(&columns(&titles.iter().map(String::as_str).collect::<Vec<_>>(), &rows), WIDTH);
+        screen.prose(&format!("\n{caption}{}", table.trim_start_matches('\n')))?;
     }
-    for warning in &sweep.warnings {
-        screen.prose(&format!("\n{warning}"))?;
+    faults.iter().try_for_each(|sentence| screen.prose(sentence))?;
+    let gates = sweep.gates.iter().map(String::as_str).collect();
+    for (title, commands) in [("To see a bad run", sweep.commands(is_verbose)), ("To confirm a good value", gates)] {
+        if !commands.is_empty() {
+            screen.say(&format!("\n{title}:\n"))?;
+            screen.lines(&commands.iter().map(|command| format!("  {command}\n")).collect::<Vec<_>>().concat())?;
+        }
     }
+    sweep.warnings().iter().try_for_each(|warning| screen.prose(&format!("\n{warning}")))?;
     screen.say("\n")?;
-    screen.titled("Not tested", &format!("{ONLY_THIS} {}", sweep.caption()))
+    let only =
+        if sweep.files.len() > 1 { "The runs cover only these scenarios, and not your real hosts." } else { ONLY_THIS };
+    screen.titled("Not tested", &format!("{only} {}", sweep.caption()))
 }
 
 /// Returns the length of the scenario's outage, in words. `None`: it has not exactly one, or its end is unknown.
 fn length_of_outage(work: &Work<'_>) -> Option<String> {
-    let outages = tune::scripted::outages(work.variants.first().filter(|_| !super::changes_length(work.choices))?);
+    let outages = tune::scripted::outages(work.variants.first().filter(|_| !super::changes_length(&work.choices))?);
     let [outage] = &outages[..] else { return None };
     outage.most().map(|_| tune::words::length(outage))
 }
 
 /// Says that a range in a choice is no sweep. `None`: no choice has one.
-pub(super) fn drawn(choices: &[&Settings]) -> Option<String> {
+pub(super) fn drawn(choices: &[Settings]) -> Option<String> {
     let (key, range) = choices.iter().flat_map(|choice| &choice.0).find(|(_, value)| value.contains(".."))?;
     Some(format!("The values of {key} were drawn from {range}. To try them one by one, use `--sweep {key}={range}`."))
 }
@@ -172,12 +184,12 @@ pub(super) fn faults(work: &Work<'_>, all_runs: &[Vec<Harm>]) -> Vec<String> {
         all.add(&counts);
     }
     reasons.sort();
-    let reasons = reasons.chunk_by(|one, other| one == other).map(|same| match same.len() == work.variants.len() {
+    let reasons = reasons.chunk_by(|one, other| one == other).map(|same| match same.len() == all_runs.len() {
         true => same[0].clone(),
-        false => format!("With {} of the {} settings: {}", same.len(), work.variants.len(), same[0]),
+        false => format!("With {} of the {} settings: {}", same.len(), all_runs.len(), same[0]),
     });
     // A fault that is missing gets a sentence of its own, and the count of a script's faults is no news.
     let is_random = |variant: &scenarios::Scenario| variant.faults.iter().any(|(_, wish)| wish.is_some());
-    let wants_counts = work.arguments.verbose || work.arguments.sweep.is_none() && work.variants.iter().any(is_random);
+    let wants_counts = work.arguments.verbose || work.arguments.sweep.is_empty() && work.variants.iter().any(is_random);
     reports::faults::line(all.fired, all.seeds).filter(|_| wants_counts).into_iter().chain(reasons).collect()
 }

@@ -3,8 +3,8 @@
 //! They look for what no scenario was written for, so only a violation is a verdict.
 
 use super::checked::GateCheck;
+use super::further;
 use super::minimum::GateOptions;
-use super::new_causes;
 use super::plan::{Generated, Selection, is_general};
 use super::variation::Variation;
 use crate::harness::budget::Budget;
@@ -115,8 +115,7 @@ pub(crate) fn spend<'a>(
         ..guided(gate, Seeds::timed_from(MORE_EXPEDITIONS.wrapping_add(first_seed)))
     };
     let mut subjects = subjects(selection);
-    let fixed =
-        subjects.iter().filter_map(|subject| new_causes::fixed(*subject, &selection.varied)).collect::<Vec<_>>();
+    let fixed = subjects.iter().filter_map(|subject| further::fixed(*subject, &selection.varied)).collect::<Vec<_>>();
     let guided_past = Some(Acceptance::of_all_but_split_brains());
     searched.search(&fixed, CampaignOptions { guided_past, ..options(2) }, supervisor);
     for checked in &mut searched.wrong {

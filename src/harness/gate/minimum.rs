@@ -8,7 +8,7 @@ use super::plan::{DEEP_WORLDS, PROVED_WORLD};
 use super::plan::{Depth, Generated, SEARCH, Selection, Step, Steps, USUAL_ACTIONS, is_of_user};
 use super::regressions::Regression;
 use super::variation::VariedScenarios;
-use super::{guided, hard_cases, moments, new_causes, variants};
+use super::{further, guided, variants};
 use crate::harness::campaigns::{self, CampaignOptions, GrowingCampaign, Judged, Seeds, Subject};
 use crate::harness::canary;
 use crate::harness::check::{self, Answer, CheckerChoice, is_for_stateright};
@@ -443,25 +443,12 @@ impl<'a, 'b> Gate<'a, 'b> {
             campaign.grow_to(seeds.end, self.supervisor);
         }
         let checked = GateCheck::of_campaign(subject, campaign.result(self.supervisor));
-        let checked = self.try_further_runs(checked, &seeds);
-        self.store_verdict(checked);
-    }
-
-    /// Returns a wrong verdict from the runs that a user's file gets beside its `seeds`, or else the verdict of those.
-    fn try_further_runs(&mut self, mut checked: GateCheck<'a>, seeds: &Range<u64>) -> GateCheck<'a> {
         if checked.is_wrong() {
-            return checked;
+            return self.store_verdict(checked);
         }
-        let subject = Subject { scenario: checked.scenario, profile: checked.profile };
-        let Gate { varied, options, supervisor, .. } = *self;
-        let mut first_wrong = |searched: guided::Searched<'a>| {
-            self.findings.further_runs += searched.runs;
-            searched.wrong.into_iter().next()
-        };
-        first_wrong(new_causes::search(subject, seeds, varied, options, supervisor))
-            .or_else(|| first_wrong(moments::try_all(subject, seeds.clone(), varied, options, supervisor)))
-            .or_else(|| first_wrong(hard_cases::try_all(&mut checked, seeds, options, supervisor)))
-            .unwrap_or(checked)
+        let (checked, runs) = further::try_all(checked, seeds, self.varied, self.options, self.supervisor);
+        self.findings.further_runs += runs;
+        self.store_verdict(checked);
     }
 
     /// Runs the generated scenarios that a gate of this depth has, and that have not run yet. Stores their verdict if

@@ -2,11 +2,9 @@
 //! ([`plan`]), and is always run. A verdict that its scenario does not expect makes the gate *red*.
 
 pub(crate) mod checked;
+mod further;
 pub(crate) mod guided;
-mod hard_cases;
 pub(crate) mod minimum;
-pub(crate) mod moments;
-mod new_causes;
 pub(crate) mod plan;
 pub(crate) mod regressions;
 pub(crate) mod variants;

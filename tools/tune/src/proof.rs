@@ -4,7 +4,7 @@
 
 use crate::scenario::Trial;
 use crate::wait::{Knob, Wait};
-use scenarios::{Case, Evidence, Gaps, RunReport, RunRequest, Scenario, Settings, Tested, Verdict, judge};
+use scenarios::{Experiment, Judgement, Runner, Scenario, Settings};
 use serde::Serialize;
 
 /// The number of runs of the gate's scenario, with the loss of a host, and with a join.
@@ -25,7 +25,7 @@ pub(crate) enum Test {
 #[derive(Clone, PartialEq, Debug, Serialize)]
 pub(crate) struct Failure {
     pub(crate) test: Test,
-    pub(crate) failed: usize,
+    pub(crate) failed: u64,
     pub(crate) runs: u64,
     /// What happened in the first of them, as a clause.
     pub(crate) what: String,
@@ -43,7 +43,7 @@ pub(crate) struct Proof {
     /// The runs in which a host joins during the outage. If its release needs that, it waits until all hosts list it.
     pub(crate) joins_in_outage: u64,
     /// How many of these runs fail without that wait.
-    pub(crate) failed_without_wait: usize,
+    pub(crate) failed_without_wait: u64,
     /// The longest time for which the VM or the volume of a lost host was down.
     pub(crate) failover_seconds_max: Option<f64>,
     pub(crate) failure: Option<Failure>,
@@ -85,7 +85,7 @@ impl Proof {
         let losses = Runs::of(&trial.text_of_host_loss(), HOST_LOSSES, jobs)?;
         (proof.host_losses, proof.failure) = (HOST_LOSSES, losses.failure(Test::HostLoss));
         proof.failover_seconds_max = losses.longest_downtime();
-        proof.necessary = necessary(&trial, &outages.scenario);
+        proof.necessary = necessary(&trial, &outages.scenario, jobs);
         Ok(proof)
     }
 }
@@ -93,7 +93,7 @@ impl Proof {
 /// Returns the settings whose old value alone makes a run of the gate's scenario fail, as `gate --set` runs it. Also
 /// returns a `no_path_retry` that ends within the outage or that can reset hosts, because so few runs could miss the
 /// failed write or the reset.
-fn necessary(trial: &Trial, scenario: &Scenario) -> Vec<Knob> {
+fn necessary(trial: &Trial, scenario: &Scenario, jobs: usize) -> Vec<Knob> {
     let advised = trial.choices_of(trial.advised);
     let ends_early = trial.today.1.seconds() < trial.seen().min(trial.advised.1.seconds());
     let can_reset = matches!(trial.today.1, Wait::Multipath(retries) if !retries.fits(&trial.advised.0));
@@ -103,55 +103,38 @@ fn necessary(trial: &Trial, scenario: &Scenario) -> Vec<Knob> {
             necessary.push(knob);
             continue;
         }
-        let without = old.parse::<Settings>().and_then(|old| scenario.to_judge_with(&old));
+        let profile = scenario.sanlock_profile();
+        let without = old.parse::<Settings>().and_then(|old| Experiment::with(scenario, profile, &old));
         // No simulated host can have some old values, such as an io_timeout of 1.
-        if !without.is_ok_and(|without| (0..OUTAGES).all(|seed| run(&without, seed).outcome.verdict.holds())) {
+        if !without.is_ok_and(|without| without.judge(0..OUTAGES, Runner::new(jobs)).failure.is_none()) {
             necessary.push(knob);
         }
     }
     necessary
 }
 
-fn run(scenario: &Scenario, seed: u64) -> RunReport {
-    RunRequest::of(&Case::new(scenario, scenario.sanlock_profile(), seed)).run()
-}
-
 /// The first seeds of a scenario.
 struct Runs {
     scenario: Scenario,
-    reports: Vec<RunReport>,
+    judgement: Judgement,
 }
 
 impl Runs {
     fn of(text: &str, runs: u64, jobs: usize) -> Result<Runs, String> {
         let scenario = Scenario::parse("advice", "the test of the advice", text).map_err(|bad| bad.what)?;
-        let reports = scenarios::map_in_parallel(0..runs, jobs, &|| true, |seed| run(&scenario, seed));
-        Ok(Runs { scenario, reports })
+        let judgement =
+            Experiment::of(&scenario, scenario.sanlock_profile()).count_failures(0..runs, Runner::new(jobs));
+        Ok(Runs { scenario, judgement })
     }
 
     /// Returns what went wrong. Runs that cannot show harm count as a failure, too.
     fn failure(&self, test: Test) -> Option<Failure> {
-        let (mut tested, mut violations) = (Tested::default(), Vec::new());
-        for report in &self.reports {
-            tested.add(&self.scenario, report);
-            match &report.outcome.verdict {
-                Verdict::Holds => {}
-                Verdict::Violated(violation) => violations.push(violation.what.clone()),
-                Verdict::Asserted { what, .. } => violations.push(what.clone()),
-            }
-        }
-        let (failed, runs) = (violations.len(), self.reports.len() as u64);
-        let gaps = Gaps::of(&self.scenario, Some(&tested));
-        if judge(&Evidence::of_finished_runs(failed > 0, &gaps)).is_green() {
-            return None;
-        }
-        let doubts = gaps.doubts.into_iter().map(|(doubt, _)| doubt);
-        let what = violations.into_iter().chain(gaps.ignored).chain(doubts).next().unwrap_or_default();
-        Some(Failure { test, failed, runs, what })
+        let Judgement { runs, failed, failure, gaps, .. } = &self.judgement;
+        let what = failure.as_ref().map(|run| run.what.clone()).or_else(|| gaps.first()).unwrap_or_default();
+        (!self.judgement.ruling().is_green()).then_some(Failure { test, failed: *failed, runs: *runs, what })
     }
 
     fn longest_downtime(&self) -> Option<f64> {
-        let downtimes = self.reports.iter().flat_map(|report| &report.harm.downtimes);
-        downtimes.map(|down| down.micros()).max().map(|micros| (micros as f64 / 1e6).ceil())
+        self.judgement.downtime_micros_max.map(|micros| (micros as f64 / 1e6).ceil())
     }
 }

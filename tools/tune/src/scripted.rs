@@ -1,14 +1,14 @@
 //! Finds the outages in a scenario, and prepares its runs with other timeouts.
 //!
-//! A scenario fixes the [moment](moments) of an outage for its own io_timeout. With a longer one, the same events would
-//! try only the lucky moments. So [`at_new_moment`] draws it again.
+//! A scenario fixes the [moment](scenarios::moments) of an outage for its own io_timeout. With a longer one, the same events would
+//! try only the lucky moments. So an experiment [moves it](scenarios::RunKind::Moved).
 
 use crate::evidence::Outage;
 use crate::formulas::Setting;
 use crate::wait::{Knob, Wait, fitting_mount};
 use model::lvm::LvmVerb;
-use scenarios::moments::{self, is_outage, length_of_cut};
-use scenarios::{Command, LvmOrder, RandomStream, Range, Scenario, ScriptedEvent, StorageKind};
+use scenarios::moments::{is_outage, length_of_cut};
+use scenarios::{Command, LvmOrder, Range, Scenario, ScriptedEvent, Settings, StorageKind};
 
 /// One second, in the microseconds of a scenario.
 const SECOND: u64 = 1_000_000;
@@ -35,17 +35,24 @@ pub fn setting(scenario: &Scenario) -> Setting {
     Setting { watchdog: watchdog.map_or(usual.watchdog, |seconds| seconds as f64), ..usual }
 }
 
-/// Returns the waits that `tune` recommends with the timeouts of a scenario, as `--set` takes them. Leaves out a storage
-/// that waits for ever, and all if nothing writes.
-pub fn fitting_waits(scenario: &Scenario) -> Vec<String> {
+/// Returns the waits that `tune` recommends with the timeouts of a scenario. Leaves out a storage that waits for ever.
+/// `None`: the scenario has them already, or nothing writes.
+pub fn other_wait(scenario: &Scenario) -> Option<Settings> {
     let (setting, has_writers) = (setting(scenario), !scenario.vms.is_empty() || !scenario.lvm.is_empty());
-    let has = |kind| has_writers && scenario.storages.iter().any(|storage| storage.kind == kind);
     let waits = [
         (StorageKind::Multipath, Wait::of_multipath(&setting)),
         (StorageKind::Nfs, Wait::Nfs(fitting_mount(&setting))),
     ];
-    let choices = waits.into_iter().filter(|(kind, _)| has(*kind)).flat_map(|(_, wait)| wait.choices());
-    choices.filter(|(knob, _)| *knob != Knob::Soft).map(|(_, text)| text).collect()
+    let is_other = |kind, wait: Wait| {
+        let mut of_kind = scenario.storages.iter().enumerate().filter(|(_, storage)| storage.kind == kind);
+        of_kind.any(|(index, storage)| match wait {
+            Wait::Multipath(_) => storage.gives_up.low as f64 != wait.seconds() * SECOND as f64,
+            Wait::Nfs(fit) => scenario.mount(index).is_none_or(|it| (it.timeo, it.retrans) != (fit.timeo, fit.retrans)),
+        })
+    };
+    let choices = waits.into_iter().filter(|(kind, wait)| has_writers && is_other(*kind, *wait));
+    let choices = choices.flat_map(|(_, wait)| wait.choices()).filter(|(knob, _)| *knob != Knob::Soft);
+    choices.map(|(_, text)| text).collect::<Vec<_>>().join(",").parse().ok()
 }
 
 /// Returns the outages for which an io_timeout is recommended: those that `[incident]` has from the logs, and those of
@@ -108,17 +115,6 @@ fn end_as_logged(scenario: &mut Scenario) {
             scenario.script[index].lasts = Some(longest);
         }
     }
-}
-
-/// Returns the scenario with its outages postponed by up to the time between two renewals, as the seed decides. So they
-/// begin at any moment.
-pub fn at_new_moment(scenario: &Scenario, seed: u64) -> Scenario {
-    let delay = match moments::has_limits(scenario) {
-        // These are the runs of the gate.
-        true => moments::delay_of_seed(scenario, seed),
-        false => RandomStream::new(seed, "moment of the outage").below(moments::period_micros(scenario)),
-    };
-    moments::delayed(scenario, delay)
 }
 
 #[cfg(test)]

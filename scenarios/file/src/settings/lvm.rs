@@ -7,7 +7,7 @@ use model::lvm::LvmRelease;
 use toml::{Table, Value};
 
 /// The keys of `[[volume_group]]` that are settings.
-const OF_GROUPS: [&str; 4] = ["lock_args", "kill_command", "kill_command_takes", "adopt"];
+pub(super) const OF_GROUPS: [&str; 4] = ["lock_args", "kill_command", "kill_command_takes", "adopt"];
 /// The words of `lock_args` that need sanlock 5.
 const OF_SANLOCK_5: [&str; 3] = ["persist", "notimeout", "caw"];
 

@@ -1,10 +1,11 @@
 //! The settings of storages, apart from `no_path_retry`: the mount options of NFS, and `reconnect`.
+//! `fails_after` also limits the wait of a storage of the kind `hard`.
 
 use super::tables_mut;
 use toml::{Table, Value};
 
-pub(super) const KEYS: [&str; 10] =
-    ["timeo", "retrans", "soft", "hard", "vers", "server", "io", "failed_writes", "grace", "reconnect"];
+pub(super) const KEYS: [&str; 11] =
+    ["fails_after", "timeo", "retrans", "soft", "hard", "vers", "server", "io", "failed_writes", "grace", "reconnect"];
 
 /// Applies one of [`KEYS`] to each storage that can have it.
 pub(super) fn set(file: &mut Table, key: &str, value: Value) -> Result<(), String> {
@@ -21,6 +22,10 @@ pub(super) fn set(file: &mut Table, key: &str, value: Value) -> Result<(), Strin
         Value::Integer(number) if key == "vers" => number.to_string().into(),
         value => value,
     };
+    if key == "fails_after" {
+        let hard = tables_mut(file, "storage").filter(|it| it.get("kind").and_then(Value::as_str) == Some("hard"));
+        hard.for_each(|storage| drop(storage.insert("kind".to_owned(), "nfs".into())));
+    }
     let is_nfs = |storage: &&mut Table| storage.get("kind").and_then(Value::as_str) == Some("nfs");
     let mut storages = tables_mut(file, "storage").filter(is_nfs).peekable();
     storages.peek().ok_or_else(|| format!("{key}: expected a [[storage]] of the kind nfs, found none"))?;

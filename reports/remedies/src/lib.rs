@@ -3,10 +3,13 @@
 //!
 //! The amount of work depends only on the scenario, so the counts are the same on every machine.
 
+mod cause;
 mod changes;
 mod flaws;
+#[doc(hidden)]
+pub mod hosts;
 mod measures;
-mod settings;
+mod trials;
 mod words;
 
 pub use crate::cause::{Cause, Culprit, Key};
@@ -16,10 +19,12 @@ pub use words::{NOT_TESTED, WHAT_TO_DO, WHY};
 
 use explain::procedures::Instructions;
 use explain::weak_points::WeakPoint;
+use lease_core::printable::quoted;
 use measures::Measure;
 use reports::account::{Account, Advice, LeaseWait, advice, advice_for_lvm, rule};
 use scenarios::cause::{Effort, FlawSearch, RUNS, Series, is_about_availability};
-use scenarios::{Case, ProfileName, Run, Scenario, Trace, Verdict};
+use scenarios::{Case, ProfileName, Run, Scenario, Settings, Trace, Verdict};
+use trials::Confirmed;
 
 /// The evidence for a remedy: the counts of one set of seeds, run without and with the change.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -79,7 +84,13 @@ pub struct Remedies {
     /// Those that `cause` blames, or else those that each cause the violation alone.
     weak_points: Vec<WeakPoint>,
     /// The time from which the runs of the proof continue this one. `None`: they are whole runs.
-    pub(crate) fork: Option<String>,
+    fork: Option<String>,
+    /// How the gate's runs went with the setting among `helpful`.
+    confirmed: Option<Confirmed>,
+    /// The command that gates the user's file with that setting.
+    gate: Option<String>,
+    /// The settings that were tried in vain.
+    tried: Vec<String>,
 }
 
 impl Remedies {
@@ -114,7 +125,10 @@ impl Remedies {
         }
         let (head, mut search) = (run.head(), FlawSearch::new(run, violation, effort));
         search.counted_seeds = if is_for_page { RUNS } else { 0 };
-        let of_setting = |search: &mut FlawSearch<'_>| settings::find((head, account, violation), search, effort);
+        let mut tried = Vec::new();
+        let mut of_setting = |search: &mut FlawSearch<'_>| {
+            trials::find((head, account, violation), search, effort).map_err(|keys| tried = keys).ok()
+        };
         let of_flaws =
             |search: &mut FlawSearch<'_>| flaws::remedies(&search.blame(), head, account, &rule(violation.property));
         // Settings decide about harm, and a fix that only waits longer can look like a cure. Any other rule must hold with
@@ -129,10 +143,28 @@ impl Remedies {
         };
         Remedies {
             is_searched: true,
+            tried,
             broken_assumption: account.broken_assumption,
             lease_wait: account.lease_wait.clone(),
             ..found.unwrap_or_default()
         }
+    }
+
+    /// Names the command that confirms the advised settings. `scenario` selects the user's file, and `given` has the
+    /// settings with which it has run.
+    pub fn with_gate(self, scenario: &str, given: &Settings, profile: ProfileName) -> Remedies {
+        let command = |advised: &Settings| {
+            let mut all = given.and(advised);
+            all.0.retain(|(key, _)| key != scenarios::moments::DELAY_KEY);
+            format!("leaselab gate {scenario} --set {} --profile {profile}", quoted(&all.to_string()))
+        };
+        let confirmed = self.confirmed.as_ref().filter(|it| it.failure.is_none());
+        Remedies { gate: confirmed.and_then(|it| it.settings.as_ref()).map(command), ..self }
+    }
+
+    /// Whether the runs of the proof continue the failed one.
+    pub fn has_fork(&self) -> bool {
+        self.fork.is_some()
     }
 
     /// Whether only the developers of a program can carry a remedy out, and no operator.

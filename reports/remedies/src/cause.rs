@@ -1,7 +1,7 @@
 //! The paragraph that names the cause of a violation. For a weak point, it has the values of the settings that the weak
 //! point depends on, and what real daemons did.
 
-use crate::settings::Setting;
+use crate::hosts::Setting;
 use explain::weak_points::{Behaviour, Shown, WeakPoint};
 use model::setup::Host;
 use scenarios::Case;
@@ -46,6 +46,13 @@ pub enum Key {
     Lease,
     KillCommand,
     FencingPolicy,
+    Resume,
+    PowerManagement,
+    /// Any other key of `[manager]`.
+    Manager,
+    Adopt,
+    LockArgs,
+    LvmRelease,
     /// The mode in which hosts activate a volume.
     Mode,
 }

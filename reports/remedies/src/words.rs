@@ -1,9 +1,11 @@
 //! Words what the search for a cause has found, also if that is little. The terminal and the pages share these texts.
 
-use super::{Proof, Remedies, Remedy};
+use super::{Confirmed, Proof, Remedies, Remedy};
 use explain::weak_points::{Behaviour, WeakPoint};
+use lease_core::printable::shown;
 use reports::account::Account;
 use scenarios::{Scenario, Verdict};
+use tune::words::listed;
 
 /// The title of the paragraph about the cause.
 pub const WHY: &str = "Why it happened";
@@ -64,31 +66,49 @@ impl Remedies {
         }
         if self.fix.is_some() {
             let program = self.weak_points.first().map_or("sanlock", |point| point.program());
-            let mut text = format!("leaselab found no setting that prevents this; {program} needs a fix.");
+            let mut text = format!("leaselab knows no setting that prevents this; {program} needs a fix.");
             if self.weak_points().iter().any(is_provoked_by_late_writes) {
                 text += " Late writes can provoke it, so repair slow or failing storage paths.";
             }
             return Some(text);
         }
-        let text = if self.lease_wait.is_some() {
-            "Allow for that wait in max_downtime under [expect]. A lower io_timeout shortens the wait, but hosts then \
-             lose their leases in shorter outages. `leaselab what-if` compares settings of your choice."
-        } else if scenarios::cause::is_about_availability(violation.property) {
-            "leaselab found no setting that prevents this. `leaselab what-if` compares settings of your choice. If \
-             you can accept what happened, change the limits under [expect] in the scenario file."
-        } else if account.ballot.is_some() {
-            "leaselab found no setting that prevents this. The steps show how the ballot has failed, so give them \
-             to those who maintain the lease code."
-        } else {
-            "leaselab found no setting that prevents this. Guard against the failures that the steps show."
+        let tried = match &self.tried[..] {
+            [] => "leaselab knows no setting that prevents this.".to_owned(),
+            keys => format!("leaselab tried safe values of {}, and none prevented this.", listed(keys)),
         };
-        Some(text.to_owned())
+        let next = if self.lease_wait.is_some() {
+            "Allow for that wait in max_downtime under [expect]."
+        } else if scenarios::cause::is_about_availability(violation.property) {
+            "`leaselab what-if` compares settings of your choice. If you can accept what happened, change the limits \
+             under [expect] in the scenario file."
+        } else if account.ballot.is_some() {
+            "The steps show how the ballot has failed, so give them to those who maintain the lease code."
+        } else {
+            "Guard against the failures that the steps show."
+        };
+        Some(format!("{tried} {next}"))
     }
 
     /// Returns the weak points that are blamed.
     #[doc(hidden)]
     pub fn weak_points(&self) -> &[WeakPoint] {
         &self.weak_points
+    }
+
+    /// Says how the gate's runs went with a remedy. `None`: it is no setting.
+    pub fn gate_of(&self, remedy: &Remedy) -> Option<String> {
+        let Confirmed { settings, runs, failure } =
+            self.confirmed.as_ref().filter(|_| self.helpful.first() == Some(remedy))?;
+        Some(match (failure, settings.as_ref().filter(|_| self.gate.is_none())) {
+            (Some(failure), _) => format!("But it is not enough for the gate: {}.", shown(failure)),
+            (None, Some(settings)) => format!("With `--set {settings}`, {runs} of the gate's runs pass, too."),
+            (None, None) => format!("{runs} of the gate's runs pass, too."),
+        })
+    }
+
+    /// Returns the command that confirms a remedy.
+    pub fn gate_command(&self, remedy: &Remedy) -> Option<&str> {
+        self.gate.as_deref().filter(|_| self.helpful.first() == Some(remedy))
     }
 
     /// Says how one of the remedies was tested, in a sentence.

@@ -1,0 +1,178 @@
+//! The changes of LVM's options, of VMs, and of their manager.
+
+use super::guards::GIVE_A_LEASE;
+use super::{Proposals, Setter};
+use crate::cause::Key;
+use explain::procedures::ENABLE_ADOPTION;
+use model::manager::PowerManagement;
+use scenarios::language::Missing;
+use scenarios::{Product, ProfileName, Resume};
+
+/// The timers of oVirt's manager that delay a restart or a fencing, with values to try, and what these cost.
+const TIMERS: [(&str, &[u64], &str); 8] = [
+    ("RetryToRunAutoStartVmLongIntervalInSeconds", &[60], MORE_ATTEMPTS),
+    ("RetryToRunAutoStartVmShortIntervalInSeconds", &[10], MORE_ATTEMPTS),
+    ("MaxTimeAutoStartBlockedOnPriority", &[60, 10], "VMs may then start before those on which they depend."),
+    (
+        "DisableFenceAtStartupInSec",
+        &[120, 60],
+        "After its own start, the manager may then fence hosts that still boot.",
+    ),
+    (
+        "StorageDomainFailureTimeoutInMinutes",
+        &[2, 1],
+        "A short storage outage then already takes a host out of service.",
+    ),
+    ("ServerRebootTimeout", &[300, 120], "The manager may then fence a host that boots slowly."),
+    ("TimeoutToResetVdsInSeconds", &[30, 15], "The manager then fences a host after a shorter loss of the network."),
+    ("TimeoutToResetVdsInSeconds", &[120, 180, 300], "The VMs of a dead host then start later."),
+];
+const MORE_ATTEMPTS: &str = "A VM that cannot start then causes more attempts and events.";
+
+impl Proposals<'_> {
+    pub(super) fn add_resume(&mut self) {
+        if self.scenario.vms.iter().any(|vm| vm.lease.is_none() && vm.resume != Resume::Auto) {
+            let cause = "The VM's resume behaviour does not let it go on after an I/O error has paused it.";
+            let order = "Let the VM resume by itself when its storage is back (`resume = \"auto\"`).";
+            let cost = "Without a lease, that is safe only if nobody starts the paused VM on another host.";
+            self.add(Setter::new(Key::Resume, "resume=auto".to_owned(), cause, order).costs(cost));
+        }
+    }
+
+    pub(super) fn add_lvm_options(&mut self) {
+        let lvm = &self.scenario.lvm;
+        if lvm.groups.iter().any(|group| group.kill_command.is_none()) {
+            let cause = "LVM has no kill command, a script that makes the volumes unwritable when their host loses its \
+                locks. Without one, only a reset by the watchdog stops the writes.";
+            let order = "Set a kill command on each host; `leaselab explain kill-command` has the steps. In the \
+                scenario file, set `kill_command = true`.";
+            self.add(Setter::new(Key::KillCommand, "kill_command=true".to_owned(), cause, order));
+        }
+        let is_fenced = lvm.groups.iter().any(|group| group.persist);
+        if lvm.groups.iter().any(|group| !group.adopt) && !is_fenced && !lvm.release.hangs_in_adoption() {
+            let cause = "A new lvmlockd does not adopt the locks of the one that was killed.";
+            let order = format!("Let lvmlockd adopt its locks (`adopt = true`). {}", ENABLE_ADOPTION.reference());
+            self.add(Setter::new(Key::Adopt, "adopt=true".to_owned(), cause, order).costs(ENABLE_ADOPTION.caution));
+        }
+        if lvm.groups.iter().any(|group| group.adopt) && !is_fenced && lvm.release.hangs_in_adoption() {
+            let (own, latest) = (lvm.release, model::lvm::LvmRelease::default());
+            let cause = format!("In LVM {own}, lvmlockd hangs when it adopts its locks.");
+            self.add(Setter::new(Key::LvmRelease, format!("lvm={latest}"), cause, format!("Upgrade LVM to {latest}.")));
+        }
+        if !is_fenced && self.scenario.lockspaces.iter().any(|lockspace| !lockspace.format.has_timeout()) {
+            let cause = "The leases have no timeout, so those of a dead host stay blocked until a person acts.";
+            let cost = "A host that cannot renew its leases then loses them. Change the kind of lease only while no host \
+                uses it.";
+            let order = "Use leases with a timeout (`timeout = true`).";
+            self.add(Setter::new(Key::LockArgs, "timeout=true".to_owned(), cause, order).costs(cost));
+        }
+    }
+
+    /// Adds fencing by persistent reservations, if the file's releases have it.
+    pub(super) fn add_lvm_fencing(&mut self) {
+        let groups = &self.scenario.lvm.groups;
+        if self.head.profile != ProfileName::Sanlock385 && !groups.is_empty() && groups.iter().all(|it| !it.persist) {
+            let cause =
+                "Hosts do not fence each other, so a standby must wait until the locks of a failed host expire.";
+            let order = "Let hosts fence each other by persistent reservations (`lock_args = \"persist\"`).";
+            let setter = Setter::new(Key::LockArgs, "lock_args=persist".to_owned(), cause, order);
+            self.add(setter.costs(tune::lvm::fencing_caution()));
+        }
+    }
+
+    /// Whether oVirt manages the VMs. With plain libvirt, the manager only stands for whoever restarts them.
+    fn has_ovirt(&self) -> bool {
+        !self.scenario.vms.is_empty() && self.scenario.site().is_none_or(|site| site.product != Product::Libvirt)
+    }
+
+    /// Adds the default of each of oVirt's timers that the file has changed.
+    pub(super) fn add_manager_defaults(&mut self) {
+        let Some(file) = self.scenario.table().ok().filter(|_| self.has_ovirt()) else { return };
+        for key in scenarios::keys().into_iter().filter(|key| key.table == "manager") {
+            let stated = file.get("manager").and_then(|manager| manager.get(key.key)?.as_integer());
+            if let (Some(own), Missing::Is(usual)) = (stated, key.row.missing)
+                && own.to_string() != usual
+            {
+                let (name, meaning) = (key.key, key.row.meaning);
+                let cause = format!("The manager's {name} is {own}, and its default is {usual}. {meaning}");
+                let order = format!("Go back to the default, `{name} = {usual}`.");
+                self.add(Setter::new(Key::Manager, format!("{name}={usual}"), cause, order));
+            }
+        }
+    }
+
+    pub(super) fn add_lease_for_restart(&mut self) {
+        if self.has_ovirt() && self.lacks_lease() {
+            let cause =
+                "The VM has no lease. So the manager starts it elsewhere only once it knows that its host is off.";
+            let order = "Give the VM a lease, so that the manager can start it elsewhere without fencing.";
+            let cost = "sanlock then kills the VM in a storage outage that outlasts its lease.";
+            let setter = Setter::new(Key::Lease, "lease=true".to_owned(), cause, order).costs(cost);
+            self.add(Setter { title: GIVE_A_LEASE, ..setter });
+        }
+    }
+
+    pub(super) fn add_fencing(&mut self) {
+        let manager = &self.scenario.manager;
+        let mut add = |key, setting: &str, cause, order, cost| {
+            if self.has_ovirt() {
+                self.add(Setter::new(key, setting.to_owned(), cause, order).costs(cost));
+            }
+        };
+        if manager.power_management == PowerManagement::None {
+            return add(
+                Key::PowerManagement,
+                "power_management=honest",
+                "The manager cannot fence (power off) a host that does not answer, so it never learns that the host is down.",
+                "Set up power management for each host, and test that it really switches the host off.",
+                "The manager then also switches off a healthy host that it cannot reach.",
+            );
+        }
+        if manager.skips_renewing {
+            add(
+                Key::FencingPolicy,
+                "skip_fencing_if_sd_active=false",
+                "The fencing policy spares a host that still renews its leases, or has done so recently.",
+                "In the cluster's fencing policy, let oVirt fence a host even if it has a live lease on the storage.",
+                "The manager then also switches off a healthy host that it cannot reach.",
+            );
+        } else {
+            add(
+                Key::FencingPolicy,
+                "skip_fencing_if_sd_active=true",
+                "oVirt's engine fences (powers off) a host that it cannot reach, even if that host still renews its \
+                 leases on the storage.",
+                "In the cluster's fencing policy, let oVirt skip fencing while a host has a live lease on the storage.",
+                "A host that hangs, but still renews, then keeps its VMs.",
+            );
+        }
+        if manager.skips_if_broken.is_some() {
+            add(
+                Key::FencingPolicy,
+                "hosts_with_broken_connectivity_threshold=100",
+                "The fencing policy spares all hosts if many of them do not answer.",
+                "In the cluster's fencing policy, raise the threshold of hosts with connectivity issues to 100 %.",
+                "A fault of the management network can then switch off many healthy hosts.",
+            );
+        }
+        if manager.detects_dumps {
+            add(
+                Key::FencingPolicy,
+                "kdump=false",
+                "Before it fences a host, the manager waits for a kernel dump.",
+                "Switch off the kdump integration of power management.",
+                "Fencing then interrupts a kernel dump.",
+            );
+        }
+    }
+
+    pub(super) fn add_manager_timers(&mut self) {
+        for (name, values, cost) in TIMERS.into_iter().take(if self.has_ovirt() { TIMERS.len() } else { 0 }) {
+            for value in values {
+                let cause = format!("The manager's timer {name} does not fit this failure.");
+                let order = format!("Set `{name} = {value}` with `engine-config`.");
+                self.add(Setter::new(Key::Manager, format!("{name}={value}"), cause, order).costs(cost));
+            }
+        }
+    }
+}

@@ -1,0 +1,250 @@
+//! The one way to run a scenario with settings. The gate, comparisons, sweeps, `tune` and the advice all use it.
+//!
+//! [`Experiment::judge`] makes the runs that the gate makes for a user's file, and returns their [`Judgement`].
+//! [`Experiment::sample`] makes one run for each seed, for figures. Neither depends on the number of threads.
+
+use crate::study::campaign::Campaign;
+use crate::study::judgement::{FailedRun, Judgement, RunId, RunKind, Uncounted};
+use crate::study::parallel::map_in_parallel;
+use crate::study::request::Study;
+use crate::study::split_brains::SplitBrainSearch;
+use model::history::Property;
+use scenario_file::acceptance::{Acceptance, with_fixes};
+use scenario_file::origin::{is_changed, is_own};
+use scenario_file::profile::ProfileName;
+use scenario_file::scenario::{Expected, Scenario};
+use scenario_file::settings::Settings;
+use scenario_file::settings::delay::with_outage_delay;
+use scenario_file::{hard_cases, moments};
+use scenario_run::case::Case;
+use scenario_run::report::RunReport;
+use scenario_run::request::RunRequest;
+use std::borrow::Cow;
+use std::ops::Range;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// The engine tries at least so many moments, even if its runs are long.
+const MOMENTS_MIN: u64 = 20;
+
+/// How runs are made.
+#[derive(Clone, Copy)]
+#[non_exhaustive]
+pub struct Runner<'a> {
+    pub jobs: usize,
+    /// Changes each case before it runs.
+    pub prepare: &'a (dyn Fn(&mut Case<'_>) + Sync),
+    pub may_begin: &'a (dyn Fn() -> bool + Sync),
+    /// Whether a run that has begun may continue.
+    pub may_go_on: &'a (dyn Fn() -> bool + Sync),
+    /// Is called after each run.
+    pub on_run: &'a (dyn Fn() + Sync),
+}
+
+impl Runner<'_> {
+    /// Returns a runner that nothing interrupts.
+    pub fn new(jobs: usize) -> Self {
+        Runner { jobs, prepare: &|_| (), may_begin: &|| true, may_go_on: &|| true, on_run: &|| () }
+    }
+}
+
+/// A scenario with settings, under one profile.
+#[derive(Clone)]
+pub struct Experiment<'a> {
+    scenario: Cow<'a, Scenario>,
+    profile: ProfileName,
+    settings: Settings,
+}
+
+impl<'a> Experiment<'a> {
+    pub fn of(scenario: &'a Scenario, profile: ProfileName) -> Experiment<'a> {
+        Experiment { scenario: Cow::Borrowed(scenario), profile, settings: Settings::default() }
+    }
+
+    /// Applies settings as `gate --set` does.
+    ///
+    /// # Errors
+    ///
+    /// Returns one line if the scenario cannot have them.
+    pub fn with(scenario: &'a Scenario, profile: ProfileName, settings: &Settings) -> Result<Experiment<'a>, String> {
+        if settings.0.is_empty() {
+            return Ok(Experiment::of(scenario, profile));
+        }
+        Ok(Experiment { scenario: Cow::Owned(scenario.to_judge_with(settings)?), profile, settings: settings.clone() })
+    }
+
+    /// Returns the scenario with its settings.
+    pub fn scenario(&self) -> &Scenario {
+        &self.scenario
+    }
+
+    pub fn profile(&self) -> ProfileName {
+        self.profile
+    }
+
+    /// Returns the settings with which `simulate` repeats a run, from the scenario without any.
+    pub fn settings_of(&self, run: RunId) -> Settings {
+        match run.kind {
+            RunKind::Moved => with_outage_delay(&self.settings, moments::delay_of_seed(&self.scenario, run.seed)),
+            _ => self.settings.clone(),
+        }
+    }
+
+    /// Returns the accepted bugs that a run of the kind [`RunKind::Fixed`] lacks.
+    pub fn accepted_bugs(&self) -> Vec<&'static str> {
+        if self.scenario.external.is_some() { Vec::new() } else { self.acceptance().bugs() }
+    }
+
+    /// Calls `measure` with the case of each seed, and returns its results in their order. After an interrupt, some
+    /// are missing. `kind` is [`RunKind::Plain`] or [`RunKind::Moved`].
+    pub fn sample<T: Send>(
+        &self,
+        kind: RunKind,
+        seeds: Range<u64>,
+        runner: Runner<'_>,
+        measure: impl Fn(Case<'_>) -> Option<T> + Sync,
+    ) -> Vec<T> {
+        let results = map_in_parallel(seeds, runner.jobs, runner.may_begin, |seed| {
+            let scenario = self.scenario_of(RunId { kind, seed });
+            let mut case = Case::new(&scenario, self.profile, seed);
+            (runner.prepare)(&mut case);
+            measure(case).inspect(|_| (runner.on_run)())
+        });
+        results.into_iter().map_while(|result| result).collect()
+    }
+
+    /// Makes the gate's runs for these seeds, up to the first failure. Unlike the gate, it does not demand that an
+    /// accepted violation shows, because the settings may have cured it.
+    pub fn judge(&self, seeds: Range<u64>, runner: Runner<'_>) -> Judgement {
+        let pinned = self.scenario.pinned.iter().copied().filter(|seed| !seeds.contains(seed));
+        let mut judgement = self.runs(RunKind::Plain, seeds.clone().chain(pinned), runner, true);
+        if judgement.ruling().is_green() {
+            judgement.add(self.judge_further(seeds, runner));
+        }
+        judgement
+    }
+
+    /// Makes one plain run for each seed, and counts all that fail.
+    pub fn count_failures(&self, seeds: Range<u64>, runner: Runner<'_>) -> Judgement {
+        self.runs(RunKind::Plain, seeds, runner, false)
+    }
+
+    /// Makes the runs that go with the plain `seeds` of a file that has passed them, up to the first failure.
+    pub fn judge_further(&self, seeds: Range<u64>, runner: Runner<'_>) -> Judgement {
+        let (scenario, mut judgement) = (self.scenario(), self.with_fixed_bugs(&seeds, runner));
+        if !(is_own(scenario) || is_changed(scenario)) {
+            return judgement;
+        }
+        if judgement.ruling().is_green() && moments::must_try_all(scenario) {
+            let least = if scenario.external.is_some() { 0 } else { MOMENTS_MIN };
+            let end = seeds.end.max(seeds.start.saturating_add(least));
+            judgement.add(self.runs(RunKind::Moved, seeds.start..end, runner, true));
+        }
+        if judgement.ruling().is_green() {
+            judgement.add(self.runs(RunKind::Hard, hard_cases::beside(scenario, &seeds), runner, true));
+        }
+        judgement
+    }
+
+    /// Whether a run that has failed with other settings fails with these, too.
+    pub fn fails(&self, run: RunId, runner: Runner<'_>) -> bool {
+        run.kind != RunKind::Fixed && self.run(run, runner).failure.is_some()
+    }
+
+    fn acceptance(&self) -> Acceptance {
+        Acceptance::of(&self.scenario, self.profile)
+    }
+
+    fn scenario_of(&self, run: RunId) -> Cow<'_, Scenario> {
+        match run.kind {
+            RunKind::Moved => {
+                Cow::Owned(moments::delayed(&self.scenario, moments::delay_of_seed(&self.scenario, run.seed)))
+            }
+            _ => Cow::Borrowed(&self.scenario),
+        }
+    }
+
+    fn runs(
+        &self,
+        kind: RunKind,
+        seeds: impl Iterator<Item = u64> + Send,
+        runner: Runner<'_>,
+        stops_at_failure: bool,
+    ) -> Judgement {
+        let is_over = AtomicBool::new(false);
+        let ends = |run: &Judgement| stops_at_failure && run.ends_search();
+        let runs =
+            map_in_parallel(seeds, runner.jobs, &|| (runner.may_begin)() && !is_over.load(Ordering::Relaxed), |seed| {
+                let run = self.run(RunId { kind, seed }, runner);
+                is_over.fetch_or(ends(&run), Ordering::Relaxed);
+                run
+            });
+        // How many later seeds have begun depends on the threads.
+        let count = runs.iter().position(ends).map_or(runs.len(), |index| index + 1);
+        let mut all = Judgement::default();
+        runs.into_iter().take(count).for_each(|run| all.add(run));
+        all.close(&self.scenario, kind, (runner.may_begin)());
+        all
+    }
+
+    fn run(&self, id @ RunId { kind, seed }: RunId, runner: Runner<'_>) -> Judgement {
+        let judgement = if kind == RunKind::Hard {
+            self.run_hard_case(seed, runner)
+        } else {
+            let (scenario, profile) = (&*self.scenario_of(id), self.profile);
+            let (seeds, prepare) = (seed..seed.saturating_add(1), Some(runner.prepare));
+            let campaign = Campaign { scenario, profile, seeds, jobs: 1, stop_at_violation: true, prepare };
+            let go_on = |_, _| (runner.may_go_on)();
+            let (report, summary) = Study::of(&campaign).past_expected(true).go_on(&go_on).first_seed(&mut ());
+            Judgement::of_run(id, &self.scenario, &report, summary.nondeterministic.is_some())
+        };
+        (runner.on_run)();
+        judgement
+    }
+
+    /// A release of sanlock has a lesser bug in some hard case of almost any file. So under a release, only a split
+    /// brain or forbidden harm fails.
+    fn run_hard_case(&self, seed: u64, runner: Runner<'_>) -> Judgement {
+        let own = self.acceptance();
+        let acceptance = if self.profile.is_sanlock() { own.with_lesser() } else { own }.strictly();
+        let mut case = Case::new(&self.scenario, self.profile, seed);
+        (runner.prepare)(&mut case);
+        let report = RunRequest::of(&case).past(acceptance).go_on(|_| (runner.may_go_on)()).run();
+        let mut judgement = Judgement::of_run(RunId { kind: RunKind::Hard, seed }, &self.scenario, &report, false);
+        let is_unnamed = report.accepted.first().is_some_and(|(symptom, _)| !own.strictly().names(symptom.property()));
+        judgement.accepted_hard_cases = u64::from(report.is_expected && !is_unnamed);
+        if report.ends_campaign() && !self.counts_hard_case(&report) {
+            judgement.pardon(Uncounted::NoProfile, &report);
+        } else if !report.ends_campaign() && is_unnamed {
+            judgement.pardon(Uncounted::Lesser, &report);
+        }
+        judgement
+    }
+
+    /// A file that names no profile and has no limits, such as a copy from a released catalogue, keeps its exit status.
+    fn counts_hard_case(&self, report: &RunReport) -> bool {
+        let (scenario, own) = (self.scenario(), self.acceptance());
+        let expects_violation = matches!(scenario.expected(self.profile), Expected::Violated(_));
+        let has_limits = scenario.limits_harm() || moments::has_limits(scenario) && !expects_violation;
+        let last = report.outcome.verdict.property().and_then(Property::from_id);
+        let first = report.outcome.passed.first().copied().or(last);
+        own.is_strict || has_limits && first.is_none_or(|property| !own.names(property))
+    }
+
+    /// Looks for a split brain that needs none of the accepted bugs, also in the pinned seeds and the hard cases.
+    fn with_fixed_bugs(&self, seeds: &Range<u64>, runner: Runner<'_>) -> Judgement {
+        let (bugs, mut judgement) = (self.accepted_bugs(), Judgement::default());
+        if bugs.is_empty() {
+            return judgement;
+        }
+        let fixed = &with_fixes(&self.scenario, &bugs);
+        let seeds = seeds.clone().chain(fixed.pinned.iter().copied()).chain(hard_cases::beside(fixed, seeds));
+        judgement.runs = seeds.size_hint().0 as u64;
+        let found = SplitBrainSearch::new(self.profile, runner.jobs, runner.may_begin).first(fixed, seeds);
+        if let Some((seed, property)) = found {
+            let (run, what) = (RunId { kind: RunKind::Fixed, seed }, "a split brain that needs no accepted bug".into());
+            judgement.failure = Some(FailedRun { run, property: Some(property), symptom: None, what });
+            (judgement.runs, judgement.failed) = (1, 1);
+        }
+        judgement
+    }
+}

@@ -1,0 +1,187 @@
+//! The record of an [experiment's](crate::Experiment) runs, from which [`judge`] makes its ruling.
+
+use crate::study::judge::{Evidence, Gaps, Reach, Ruling, judge};
+use crate::study::tested::Tested;
+use model::history::{Property, Symptom};
+use scenario_file::faults::Fault;
+use scenario_file::scenario::Scenario;
+use scenario_run::outcome::Verdict;
+use scenario_run::report::RunReport;
+use std::collections::BTreeSet;
+
+/// How a run differs from the file.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum RunKind {
+    Plain,
+    /// The faults come at another [moment](scenario_file::moments) between two renewals. With a round time in the file,
+    /// each seed would meet them at about the same one.
+    Moved,
+    /// A [hard case](scenario_file::hard_cases).
+    Hard,
+    /// The bugs that the file accepts are fixed.
+    Fixed,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct RunId {
+    pub kind: RunKind,
+    pub seed: u64,
+}
+
+impl RunId {
+    pub fn new(kind: RunKind, seed: u64) -> RunId {
+        RunId { kind, seed }
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct FailedRun {
+    pub run: RunId,
+    /// `None`: an assertion has failed, or the seed has given two different runs.
+    pub property: Option<Property>,
+    pub symptom: Option<Symptom>,
+    /// What happened, as a clause.
+    pub what: String,
+}
+
+/// Why the violation in a hard case is no failure.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Uncounted {
+    /// It is neither a split brain nor forbidden harm.
+    Lesser,
+    /// The file names no profile.
+    NoProfile,
+}
+
+/// The default has no runs, and nothing against it.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct Judgement {
+    pub runs: u64,
+    pub failed: u64,
+    /// The first of the failed runs.
+    pub failure: Option<FailedRun>,
+    pub gaps: Gaps,
+    /// The longest single downtime in any run.
+    pub downtime_micros_max: Option<u64>,
+    /// How many hard cases had a failure that the file lists.
+    pub accepted_hard_cases: u64,
+    /// A hard case that passes although it has a violation that the file does not list.
+    pub uncounted: Option<(FailedRun, Uncounted)>,
+    is_cut: bool,
+    has_accepted: bool,
+    is_contradictory: bool,
+    open: Exposure,
+}
+
+/// What the runs of one kind have tested so far.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+struct Exposure {
+    tested: Tested,
+    enabled: BTreeSet<&'static str>,
+    fired: BTreeSet<&'static str>,
+    /// The indices of the events that have happened.
+    happened: BTreeSet<usize>,
+}
+
+impl Judgement {
+    pub fn ruling(&self) -> Ruling {
+        self.ruling_with(false, &self.gaps)
+    }
+
+    /// Returns the ruling if other runs have `failed`, too, and with these `gaps` in place of its own.
+    pub fn ruling_with(&self, failed: bool, gaps: &Gaps) -> Ruling {
+        let reach = if self.is_cut { Reach::Cut } else { Reach::AllSeeds };
+        let evidence = Evidence::of_finished_runs(failed || self.failure.is_some(), gaps);
+        judge(&Evidence { reach, is_contradictory: self.is_contradictory, ..evidence })
+    }
+
+    pub(super) fn of_run(run: RunId, scenario: &Scenario, report: &RunReport, is_contradictory: bool) -> Judgement {
+        let (outcome, mut tested) = (&report.outcome, Tested::default());
+        tested.add(scenario, report);
+        let failure = match is_contradictory {
+            true => Some(FailedRun { run, property: None, symptom: None, what: "one seed gave two runs".to_owned() }),
+            false => report.ends_campaign().then(|| FailedRun::of(run, report)),
+        };
+        let id = |(fault, is_on): (Fault, bool)| is_on.then_some(fault.id());
+        Judgement {
+            runs: u64::from(!outcome.stopped),
+            failed: u64::from(failure.is_some()),
+            failure,
+            downtime_micros_max: report.harm.downtimes.iter().map(|downtime| downtime.micros()).max(),
+            is_cut: outcome.stopped,
+            has_accepted: report.is_expected,
+            is_contradictory,
+            open: Exposure {
+                tested,
+                enabled: outcome.enabled.iter().filter_map(id).collect(),
+                fired: outcome.fired.iter().filter_map(|(fault, times)| id((fault, times > 0))).collect(),
+                happened: (0..outcome.happened.len()).filter(|index| outcome.happened[*index]).collect(),
+            },
+            ..Judgement::default()
+        }
+    }
+
+    /// Lets the violation of a hard case pass.
+    pub(super) fn pardon(&mut self, why: Uncounted, report: &RunReport) {
+        let run = RunId::new(RunKind::Hard, report.outcome.seed);
+        (self.failure, self.failed, self.uncounted) = (None, 0, Some((FailedRun::of(run, report), why)));
+    }
+
+    pub(super) fn ends_search(&self) -> bool {
+        self.failure.is_some() || matches!(self.uncounted, Some((_, Uncounted::NoProfile)))
+    }
+
+    pub(super) fn add(&mut self, later: Judgement) {
+        if self.uncounted.is_none() || matches!(later.uncounted, Some((_, Uncounted::NoProfile))) {
+            self.uncounted = later.uncounted;
+        }
+        (self.runs, self.failed) = (self.runs + later.runs, self.failed + later.failed);
+        self.failure = self.failure.take().or(later.failure);
+        self.gaps.doubts.extend(later.gaps.doubts);
+        self.downtime_micros_max = self.downtime_micros_max.max(later.downtime_micros_max);
+        self.accepted_hard_cases += later.accepted_hard_cases;
+        self.is_cut |= later.is_cut;
+        self.has_accepted |= later.has_accepted;
+        self.is_contradictory |= later.is_contradictory;
+        self.open.tested.merge(&later.open.tested);
+        self.open.enabled.extend(later.open.enabled);
+        self.open.fired.extend(later.open.fired);
+        self.open.happened.extend(later.open.happened);
+    }
+
+    /// Works out the gaps, once all runs of a kind are added. Hard cases are no sample, and so have none.
+    pub(super) fn close(&mut self, scenario: &Scenario, kind: RunKind, is_whole: bool) {
+        let Exposure { tested, enabled, fired, happened } = std::mem::take(&mut self.open);
+        self.is_cut |= !is_whole;
+        match kind {
+            RunKind::Plain => self.gaps = Gaps::of(scenario, Some(&tested)),
+            RunKind::Moved => self.gaps.doubts = tested.doubts(scenario),
+            RunKind::Hard | RunKind::Fixed => {}
+        }
+        // A violation may have ended a run before its faults.
+        if self.has_accepted || self.failure.is_some() {
+            self.gaps.never_happened.clear();
+        } else if kind == RunKind::Plain {
+            let events = scenario.script.iter().enumerate().filter(|(index, _)| !happened.contains(index));
+            self.gaps.never_happened.extend(enabled.difference(&fired).map(|fault| (*fault).to_owned()));
+            self.gaps.never_happened.extend(events.map(|(_, event)| format!("{} (line {})", event.word, event.line)));
+        }
+    }
+}
+
+impl FailedRun {
+    fn of(run: RunId, report: &RunReport) -> FailedRun {
+        match &report.outcome.verdict {
+            Verdict::Violated(it) => {
+                FailedRun { run, property: Some(it.property), symptom: Some(it.symptom), what: it.what.clone() }
+            }
+            Verdict::Asserted { what, .. } => FailedRun { run, property: None, symptom: None, what: what.clone() },
+            Verdict::Holds => unreachable!("the run has failed"),
+        }
+    }
+}
