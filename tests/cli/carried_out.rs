@@ -207,6 +207,15 @@ fn an_edit_keeps_all_else_in_its_file_and_can_be_repeated() {
 }
 
 #[test]
+fn the_steps_for_libvirt_restart_its_enabled_sockets_and_no_others() {
+    let site = Site::new(Product::Libvirt, Transport::Nfs, 2, ProfileName::Sanlock385);
+    let (advice, mut host) = (Advice::of("carried-sockets", site, "--length 100s"), Host::new("carried-sockets", site));
+    let before = host.libvirt_units.clone();
+    assert_eq!(advice.carry_out(&mut host, "nothing at all"), [""; 0]);
+    assert_eq!(host.libvirt_units, before);
+}
+
+#[test]
 fn the_last_check_notices_a_lockspace_that_has_kept_its_io_timeout() {
     let site = Site::new(Product::Libvirt, Transport::Nfs, 2, ProfileName::Sanlock385);
     let (advice, mut host) = (Advice::of("carried-half", site, "--length 100s"), Host::new("carried-half", site));

@@ -718,7 +718,7 @@ const OF_PROCEDURES: &str = "--lockstart|--lock-start|--lockstop|--lock-stop|--d
     --lockopt adopt|--lockopt force|--setpersist|--persist|dmsetup remove|wipe_table|systemctl start|systemctl stop|\
     systemctl restart|systemctl edit";
 /// Texts that name such a command, and do not advise it for LVM.
-const MENTIONS: [&str; 13] = [
+const MENTIONS: [&str; 14] = [
     // Steps for oVirt and libvirt, which stop no lock service.
     "systemctl stop ovirt-ha-agent ovirt-ha-broker vdsmd",
     "systemctl stop 'libvirtd*.socket' libvirtd.service",
@@ -736,6 +736,7 @@ const MENTIONS: [&str; 13] = [
     "systemctl restart ovirt-engine",
     "systemctl restart vdsmd",
     "systemctl start libvirtd",
+    "'libvirtd*.socket' | sed 's/ .*//' | xargs -r systemctl start",
 ];
 
 #[test]

@@ -4,7 +4,7 @@
 use crate::support::{folder, json, leaselab_in, read, root};
 use scenarios::{Product, Site, Transport};
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
@@ -19,10 +19,19 @@ const STUBS: [(&str, &str); 8] = [
     ("lvm", "grep $2 etc/lvm/lvm.conf"),
     ("engine-config", "[ $1 = -s ] && echo $2 >engine || cat engine"),
     ("dmsetup", "echo No devices found"),
-    ("systemctl", ":"),
+    (
+        "systemctl",
+        r#"case "$*" in
+            list-unit-files*--state=enabled*) grep ' enabled ' sockets ;;
+            list-unit-files*) cat sockets ;;
+        esac"#,
+    ),
     ("vgchange", ":"),
     ("hosted-engine", ":"),
 ];
+/// The units of libvirt's sockets, as systemd lists them: name, state and preset.
+const SOCKETS: &str = "libvirtd-tcp.socket disabled enabled\nlibvirtd-tls.socket enabled enabled\n\
+    libvirtd.socket enabled enabled\n";
 
 pub(super) struct Host {
     pub(super) folder: PathBuf,
@@ -34,6 +43,8 @@ pub(super) struct Host {
     /// Lines of the status about further lockspaces, which no step changes.
     pub(super) other_lockspaces: &'static str,
     has_vms: bool,
+    /// libvirt's active units. A socket cannot start while the service runs.
+    pub(super) libvirt_units: BTreeSet<String>,
     /// `timeo` and `retrans` in the dialog of oVirt.
     fields: [String; 2],
     /// The options of each mount, by its source and its point.
@@ -76,8 +87,19 @@ impl Host {
             fs::set_permissions(bin.join(name), fs::Permissions::from_mode(0o755)).unwrap();
         }
         let (running, mounts, fields) = (BTreeMap::new(), BTreeMap::new(), ["100", "3"].map(str::to_owned));
-        let mut host =
-            Host { folder, site, running, joined: None, other_lockspaces: "", has_vms: true, fields, mounts };
+        fs::write(folder.join("sockets"), SOCKETS).unwrap();
+        let libvirt_units = ["libvirtd", "libvirtd.socket", "libvirtd-tls.socket"].map(str::to_owned).into();
+        let mut host = Host {
+            folder,
+            site,
+            running,
+            joined: None,
+            other_lockspaces: "",
+            has_vms: true,
+            libvirt_units,
+            fields,
+            mounts,
+        };
         host.boot();
         host
     }
@@ -174,6 +196,16 @@ impl Host {
         self.joined = None;
     }
 
+    fn follow_libvirt_units(&mut self, call: &str) {
+        if call == "systemctl stop libvirtd*.socket libvirtd.service" {
+            self.libvirt_units.clear();
+        } else if let Some(units) = call.strip_prefix("systemctl start ").filter(|it| it.starts_with("libvirtd")) {
+            assert!(!self.libvirt_units.contains("libvirtd"), "{call} comes after the start of the service");
+            // The service pulls in its local socket, but none for the network.
+            self.libvirt_units.extend(units.split(' ').chain(["libvirtd.socket"]).map(str::to_owned));
+        }
+    }
+
     /// Writes what the daemons would print now.
     fn show(&self) {
         let (release, value) = (self.site.release(), |key: &str| &self.running[key]);
@@ -219,6 +251,7 @@ impl Host {
             .output()
             .unwrap();
         for call in read(&self.folder.join("calls")).lines() {
+            self.follow_libvirt_units(call);
             match call {
                 "systemctl reboot" => self.boot(),
                 "systemctl restart vdsmd" | "systemctl restart lvmlockd" => self.start_client(),

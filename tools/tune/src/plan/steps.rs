@@ -15,6 +15,10 @@ use scenarios::{Product, ProfileName};
 
 const STATUS: &str = "sanlock client status -D";
 const START_VMS: &str = "Start the VMs, as far as the rules above allow.";
+/// libvirt's service pulls in neither its TLS nor its TCP socket, and systemd refuses to start a socket whose service
+/// runs. `systemctl start` with a pattern would not do: patterns match only loaded units, whether enabled or not.
+const START_LIBVIRT_SOCKETS: &str = "systemctl list-unit-files --state=enabled --no-legend 'libvirtd*.socket' | \
+    sed 's/ .*//' | xargs -r systemctl start";
 
 /// What the steps are made from.
 pub(super) struct Change<'a> {
@@ -179,8 +183,8 @@ impl Change<'_> {
             self.read_by(Reader::Client).map(|it| Step::run(it.instruction() + ", on every host.", &it.edit.commands)),
         );
         let text = "On every host, run that script or unit, if you have one: a join by hand would last only \
-            until the next boot. Then start libvirt.";
-        steps.push(Step::run(text, ["systemctl start libvirtd"]));
+            until the next boot. Then start libvirt, its enabled sockets first.";
+        steps.push(Step::run(text, [START_LIBVIRT_SOCKETS, "systemctl start libvirtd"]));
         steps.extend(self.in_effect());
         steps.push(Step::by_hand(START_VMS));
         steps
