@@ -62,6 +62,20 @@ fn libvirt_reads_its_io_timeout_only_for_its_own_lockspace() {
 }
 
 #[test]
+fn a_long_wait_on_nfs_3_risks_a_late_write() {
+    let (late_write, reset) = ("its last write can land after a long outage", "can make the watchdog reset the host");
+    let joined = status(1, &[("LS", 19)]).replace("/dev/a", "/rhev/data-center/mnt/filer\\:_he/ids");
+    for (options, said) in [
+        ("hard,timeo=600,retrans=2", late_write),
+        ("soft,timeo=600,retrans=6", late_write),
+        ("hard,timeo=600,retrans=2,vers=4.2", "!its last write"),
+    ] {
+        let files = [("status", joined.as_str()), ("mounts", &mounts(options))];
+        check(&with_files("nfs-late-write-found", &files, "status mounts"), 1, &[said, reset]);
+    }
+}
+
+#[test]
 fn ovirt_takes_its_nfs_timeouts_from_the_engine() {
     let said = ["vdsm ignores nfs_mount_options", "if they have oVirt's defaults: timeo=100", "NFS (`/proc/mounts`)"];
     check(&sample("--etc vdsm-nfs-options"), 3, &said);

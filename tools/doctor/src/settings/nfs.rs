@@ -142,13 +142,20 @@ impl Mount {
         }
     }
 
-    /// Reports I/O that waits until after the watchdog's reset. Most mounts are `hard`, and have no VMs. So it is wrong
-    /// only for a storage domain.
+    /// Reports I/O that waits until after the watchdog's reset, or outlives its VM. Most mounts are `hard`, and have no
+    /// VMs. So it is wrong only for a storage domain.
     fn waits_long(&self, seconds: Option<f64>, setting: Setting) -> Finding {
         let waits = seconds.map_or("for ever".to_owned(), |seconds| format!("for {seconds} s"));
+        // An unknown version counts as NFS 3, so that text also covers NFS 4.
+        let late_write = if self.timeouts().is_version_4 {
+            ","
+        } else {
+            " with `io='threads'`, as in oVirt, its last write can land after a long outage, when another host runs \
+             that VM. A shorter wait limits that risk, but does not remove it. With `io='native'` or NFS 4,"
+        };
         let what = format!(
-            "{}: I/O waits {waits}. If a VM with a lease has its disk there, an outage of more than {:.0} s can \
-             make the watchdog reset the host (io_timeout {})",
+            "{}: I/O waits {waits}. If a VM with a lease has its disk there{late_write} an outage of more than {:.0} s \
+             can make the watchdog reset the host (io_timeout {})",
             shown(&self.point),
             setting.longest_queue(),
             setting.io_timeout
