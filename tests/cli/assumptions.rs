@@ -38,6 +38,13 @@ fn green_names_what_real_hosts_would_not_do() {
 }
 
 #[test]
+fn green_on_a_hard_mount_names_the_io_mode() {
+    let text = run(&with_file("hard", &case("nfs")), "gate my.toml --seeds 2 --set hard=true,outage=500s", 0);
+    assert_has(&text, &["but oVirt uses io = \"threads\""]);
+    assert!(!unwrapped(&text).contains("a failed write"), "{text}");
+}
+
+#[test]
 fn a_file_for_ovirt_on_nfs_has_its_io_mode() {
     let folder = with_file("threads", "");
     for (product, has_threads) in [("ovirt", true), ("libvirt", false)] {
