@@ -41,7 +41,7 @@ fn of_nfs_3(scenario: &Scenario, storage: usize) -> Option<String> {
     let file = scenario.table().ok()?;
     let table = file.get("storage")?.get(storage)?;
     let mut sentences = Vec::new();
-    if mount.is_soft && table.get("failed_writes").is_none() {
+    if mount.is_soft && !mount.server_restarts() && table.get("failed_writes").is_none() {
         sentences.push(
             "These runs assume that a failed write never lands. On NFS 3 it can, after the VM has moved: test that with \
              failed_writes = \"land\" under [[storage]].",

@@ -24,6 +24,7 @@ fn green_names_what_real_hosts_would_not_do() {
     for (name, warning, setting) in [
         ("short-watchdog", "sanlock 3.8.5 always has 60 s", "--profile sanlock_5_1"),
         ("nfs", "assume that a failed write never lands", "--set failed_writes=vanish"),
+        ("nfs", "assume that a failed write never lands", "--set server=restarts"),
         ("nfs", "but oVirt uses io", "--set io=native"),
         ("one-host", "the cluster has one host", ""),
     ] {

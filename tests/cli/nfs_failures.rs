@@ -1,6 +1,7 @@
 //! Compares the simulator with the records of an NFS server that is unreachable, hangs or restarts. In each, QEMU's block
 //! layer writes while it holds a lease of the real sanlock. Such a writer is named `VERSION,soft|hard,IO`.
 
+use crate::accepted::{case, with_file};
 use crate::support::{assert_has, folder, json, read, root, run};
 use cluster::Session;
 use model::{Event, Instant, Sink};
@@ -59,10 +60,12 @@ fn scenario(session: &Session, writer: &str) -> Scenario {
         .map(|key| commands.split_once(key).unwrap().1.chars().take_while(char::is_ascii_digit).collect::<String>());
     let server = &session.reports.iter().find(|it| it.what == "begins").unwrap().name;
     let lasts = first(session, "over", "").unwrap();
+    // A filter drops each packet. A link that is down can still deliver the packets that its card has received.
+    let failed_writes = if commands.contains("tc filter add") { "vanish" } else { "land" };
     let text = format!(
         "cluster = {{ hosts = 1, io_timeout = {io_timeout} }}\n\
          storage = [{{ kind = 'nfs', vers = '{version}', {kind} = true, timeo = {timeo}, retrans = {retrans}, \
-         io = '{io}', server = '{server}', failed_writes = 'land', grace = '90s' }}]\n\
+         io = '{io}', server = '{server}', failed_writes = '{failed_writes}', grace = '90s' }}]\n\
          vm = [{{ lease = 'R1', external = true }}]\nrun = {{ duration = '500s', heal = false }}\n\
          event = [{{ at = '90s', host = 'A', do = 'start-vm', vm = 'vm1' }}, {{ at = '120s..163s', do = 'cut', lasts = '{lasts}s' }}]"
     );
@@ -113,7 +116,7 @@ fn the_simulator_has_the_fate_of_each_recorded_writer() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-    assert_eq!(compared, 62);
+    assert_eq!(compared, 70);
 }
 
 #[test]
@@ -148,6 +151,22 @@ fn a_failed_write_lands_after_the_failover_unless_its_host_goes_down() {
     }
     std::fs::write(folder.join("off.toml"), file + "[[event]]\nat = '590s'\nhost = 'B'\ndo = 'power-loss'").unwrap();
     run(&folder, "simulate off.toml --seeds 5", 0);
+}
+
+#[test]
+fn a_failed_write_outlasts_a_long_outage_but_no_restart_of_the_server() {
+    let folder = with_file("connection", &case("nfs"));
+    for (settings, status) in [
+        ("outage=160s", 1),
+        ("outage=500s", 1),
+        ("server=hangs,outage=500s", 1),
+        ("server=restarts", 0),
+        ("server=restarts,io=threads,timeo=400,outage=500s", 0),
+        // This write never fails, so the host sends it again on the next connection.
+        ("server=restarts,io=threads,hard=true,outage=500s", 1),
+    ] {
+        run(&folder, &format!("simulate my.toml --seeds 6 -q --set failed_writes=land,{settings}"), status);
+    }
 }
 
 /// The seconds at which something happened after the restart of a server, which was back at 120 s.

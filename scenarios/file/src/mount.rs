@@ -98,9 +98,14 @@ impl Mount {
         self.has_threads && !self.is_version_4
     }
 
-    /// Whether a VM's write that has failed in an outage lands when that is over.
+    /// Whether a VM's write that has failed in an outage lands when that is over, unless the server restarts.
     pub fn lets_failed_writes_land(self) -> bool {
         self.keeps_failed_writes && self.can_keep_failed_writes()
+    }
+
+    /// Whether a cut is a restart of the server. That ends the connection on both sides, and its failed writes with it.
+    pub fn server_restarts(self) -> bool {
+        self.server == Server::Restarts
     }
 
     /// NFS 4 fails a write only after it has closed the connection that had the write.
@@ -115,7 +120,7 @@ impl Mount {
     }
 
     pub(crate) fn can_have_grace(self) -> bool {
-        self.is_version_4 && self.server == Server::Restarts
+        self.is_version_4 && self.server_restarts()
     }
 
     /// Whether it has only what `mount -o` takes, so that a cut drops all packets.

@@ -209,7 +209,7 @@ pub static SECTIONS: &[Section] = sections! {
             ("3", "Each I/O fails when its own time is over."),
             ("4.2", "No I/O fails while the connection stays. A VM cannot end before the server answers again."),
         ]), Means("`\"3\"` beside another mount option"), setting(RUNS);
-        /// What the NFS server does during a cut. With NFS 3, that makes no difference.
+        /// What the NFS server does during a cut. With NFS 3, that matters only for `failed_writes`.
         "server": Word(&[
             ("unreachable", "It gets no packets. The connection stays for 90 s."),
             ("hangs", "It takes packets, and does not answer. The connection stays."),
@@ -223,7 +223,7 @@ pub static SECTIONS: &[Section] = sections! {
         /// What becomes of a VM's write that has failed during a cut, on a soft mount of NFS 3.
         "failed_writes": Word(&[
             ("vanish", "It never reaches the disk."),
-            ("land", "It lands when the path is back, unless its host has gone down. That breaks assumption A13."),
+            ("land", "It lands when the path is back, however late, unless its host has gone down or the server `restarts`. That breaks assumption A13."),
         ]), Means("`\"vanish\"`"), setting(RUNS).needs(Need::SoftNfs3);
         /// The grace period of an NFS 4.2 server that `restarts`. For so long after a cut, and up to 15 s more, a host
         /// opens no file: joins, acquires, starts of VMs and targets of migrations wait. Other I/O goes on.

@@ -161,7 +161,7 @@ pub(super) struct Write {
     pub(super) landed: bool,
     /// Whether the host went down during the write.
     pub(super) ghost: bool,
-    /// Whether the write has failed, and lands when its path is back.
+    /// Whether the write has failed, and lands when its path is back, unless the server restarts.
     pub(super) is_stray: bool,
 }
 

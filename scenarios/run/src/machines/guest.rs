@@ -62,6 +62,7 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasMachines>, entry: Entry, number:
     let host = write.host;
     let action = match write {
         Write { ghost: true, .. } if cx.dice.vms.one_in(2) => Action::GuestLost { host, write: number },
+        Write { is_stray: true, disk, .. } if server_restarts(cx, disk) => Action::GuestLost { host, write: number },
         Write { landed: true, .. } => Action::GuestDone { host, write: number },
         _ => Action::GuestLands { host, write: number },
     };
@@ -113,6 +114,10 @@ fn follow_stray(cx: &mut Context<'_, impl HasMachines>, number: u64, write: Writ
         let entry = cx.schedule_once(QueuedStep::Vm(VmStep::Io(number)), cx.now.after_micros(SECOND));
         cx.actors.machines_mut().writes.insert(number, Write { process: None, entry, is_stray: true, ..write });
     }
+}
+
+fn server_restarts(cx: &Context<'_, impl HasMachines>, disk: DiskId) -> bool {
+    cx.case.scenario.mount(disk.0.into()).is_some_and(|mount| mount.server_restarts())
 }
 
 /// Returns when a write fails if it does not reach the storage.
