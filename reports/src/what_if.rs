@@ -17,8 +17,12 @@ use crate::account::Harm;
 use crate::availability::Availability;
 use crate::confidence::clopper_pearson;
 use crate::results::CampaignVerdict;
+use model::history::Property;
 use scenarios::{Judgement, Ruling, Scenario, Tested, Wait, moments, unused};
 use serde::Serialize;
+
+/// The invariants behind `restart_within` and `active_within`.
+const LIMITS_ON_TIME: [Property; 2] = [Property::Up, Property::Reactivation];
 
 /// The normal distribution has 95 % of its values within this many standard deviations.
 const SPREAD: f64 = 1.96;
@@ -277,7 +281,8 @@ impl Column {
         if gate.is_none() {
             gaps.doubts.extend(self.not_tested.iter().map(|reason| (reason.clone(), 0)));
         }
-        let has_failed = runs.iter().any(|run| run.breaks_limits || run.has_split_brain());
+        let is_late = |run: &Harm| gate.is_none() && run.violated.iter().any(|it| LIMITS_ON_TIME.contains(it));
+        let has_failed = runs.iter().any(|run| run.breaks_limits || run.has_split_brain() || is_late(run));
         let verdict = moments::has_limits(original).then(|| verdict_of(judgement.ruling_with(has_failed, &gaps)));
         let gate_has_split_brain =
             judgement.failure.and_then(|it| it.property).is_some_and(|it| it.rule().is_split_brain);

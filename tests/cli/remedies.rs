@@ -175,3 +175,21 @@ fn without_a_cure_the_advice_names_what_was_tried() {
     let text = failure("in-vain", &file, OLD);
     assert_has(&text, &["tried safe values of", "power_management", "io_timeout", "none prevented this"]);
 }
+
+#[test]
+fn a_lease_is_advised_only_with_a_wait_that_ends_in_time() {
+    let folder = folder("advice-lease-and-wait");
+    for (storage, wait) in
+        [("kind = 'nfs', hard = true, io = 'threads'", "soft=true"), ("no_path_retry = 'queue'", "no_path_retry=")]
+    {
+        let text = format!(
+            "run = {{ profile = 'sanlock_3_8_5', duration = '12min' }}\nstorage = [{{ {storage} }}]\nvm = [{{ name = 'db' }}]\n\
+             event = [{{ at = '6min', host = 'A', do = 'power-loss' }}]\nexpect.max_downtime = '5min'\n"
+        );
+        std::fs::write(folder.join("my.toml"), text).unwrap();
+        assert_has(
+            &run(&folder, "simulate my.toml --seed 0", 1),
+            &[&format!("--set lease=true,{wait}"), "With it, set"],
+        );
+    }
+}

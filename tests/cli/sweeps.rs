@@ -203,8 +203,59 @@ fn files_that_no_value_suits_together_are_named() {
     let folder = folder("sweep-conflict");
     let files = format!("{CLUSTER} ROOT/examples/outage.toml");
     let text = run(&folder, &format!("what-if {files} --sweep io_timeout=10,25 --seeds 1 --json s.json"), 0);
-    assert_has(&text, &["No io_timeout of 10 to 25 passed in all files", "array needs 25, but host-dies needs 10"]);
+    assert_has(
+        &text,
+        &[
+            "No io_timeout of 10 or 25 passed in all files",
+            "array needs 25, but host-dies needs 10. Try the values between",
+        ],
+    );
     assert_eq!(json(&folder.join("s.json"))["conflict"], serde_json::json!(["array", "host-dies"]));
+}
+
+#[test]
+fn files_of_one_name_are_told_apart_and_none_runs_twice() {
+    let folder = folder("sweep-same-names");
+    for (name, file) in [("a", "array"), ("b", "host-dies")] {
+        std::fs::create_dir(folder.join(name)).unwrap();
+        std::fs::copy(root().join(format!("tests/data/sweep/{file}.toml")), folder.join(name).join("x.toml")).unwrap();
+    }
+    let text = run(&folder, "what-if a b a/x.toml --sweep io_timeout=10,25 --seeds 1 --json s.json", 0);
+    assert_has(&text, &["a/x.toml needs 25, but b/x.toml needs 10"]);
+    assert_eq!(json(&folder.join("s.json"))["files"].as_array().unwrap().len(), 2);
+}
+
+#[test]
+fn the_wait_that_follows_an_io_timeout_does_not_replace_a_stated_one() {
+    let folder = folder("sweep-fails-after");
+    let text = "run = { profile = 'sanlock_3_8_5', duration = '5min' }\nstorage = [{ kind = 'nfs', fails_after = '60s' }]\n\
+        vm = [{ name = 'db', lease = 'R1' }]\nevent = [{ at = '2min', do = 'cut', lasts = '70s' }]\nexpect.never = ['failed-write']\n";
+    std::fs::write(folder.join("my.toml"), text).unwrap();
+    run(&folder, "what-if my.toml --sweep io_timeout=16 --set fails_after=10s --seeds 1 --json s.json", 0);
+    assert_eq!(json(&folder.join("s.json"))["points"][0]["standing"], "bad");
+}
+
+#[test]
+fn a_pair_is_unsafe_if_the_release_that_it_needs_has_a_bug_there() {
+    let folder = folder("sweep-upgrade");
+    run(
+        &folder,
+        &format!("what-if {CLUSTER}/host-dies.toml --sweep io_timeout=14,16 --set watchdog=30 --seeds 1 --json s.json"),
+        0,
+    );
+    assert_eq!(standings(json(&folder.join("s.json"))["points"].as_array().unwrap()), ["good", "unsafe"]);
+}
+
+#[test]
+fn a_comparison_judges_the_limit_on_time_of_an_incident() {
+    let folder = folder("compare-incident-limit");
+    let text = "run = { profile = 'sanlock_3_8_5', duration = '10min' }\n\
+        vm = [{ name = 'db', on = 'A', lease = 'R1', restart_within = '0s..30s' }]\n\
+        event = [{ at = '3min', host = 'A', do = 'power-loss' }]\n\
+        incident = { lost = true, of = 'A', nth = 3, day = '2026-12-17', time = '15:23:42' }\n";
+    std::fs::write(folder.join("my.toml"), text).unwrap();
+    run(&folder, "what-if my.toml --set io_timeout=12 --seeds 1 --json s.json", 0);
+    assert_eq!(json(&folder.join("s.json"))["columns"][1]["verdict"], "violated");
 }
 
 #[test]

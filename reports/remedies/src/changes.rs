@@ -89,7 +89,10 @@ impl Proposal {
         let (mut settings, mut text) = (settings.parse::<Settings>().ok()?, order.clone());
         let mut experiment = applied(&settings)?;
         let sets_timeout = matches!(key, Key::IoTimeout | Key::Watchdog);
-        if let Some(wait) = waits::Wait::fitting(experiment.scenario()).filter(|wait| sets_timeout && wait.is_finite) {
+        if let Some(wait) = waits::Wait::fitting(experiment.scenario()).filter(|wait| {
+            // Only a lease makes a long wait harmful.
+            sets_timeout && wait.is_finite || *key == Key::Lease && wait.was_longer
+        }) {
             settings = settings.and(&wait.settings.parse().ok()?);
             experiment = applied(&settings)?;
             text += &format!(" With it, set {}.", wait.words);
@@ -110,7 +113,7 @@ fn is_safe(changed: &Scenario, head: &Trace, key: Key) -> bool {
     let sets_timeout = matches!(key, Key::IoTimeout | Key::Watchdog);
     let before = Hazard::all_of(&head.scenario, head.profile);
     let counts = |hazard: &Hazard| match hazard {
-        Hazard::LongWait | Hazard::LateWrite if key == Key::FailsAfter => true,
+        Hazard::LongWait | Hazard::LateWrite if matches!(key, Key::FailsAfter | Key::Lease) => true,
         _ => !before.contains(hazard),
     };
     let allows_early_takeover = |scenario| timeouts_of_early_takeover(scenario, head.profile).is_some();

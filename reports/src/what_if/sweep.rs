@@ -7,7 +7,7 @@ mod tables;
 
 pub use point::{Badness, Curve, Point, PointRuns, Standing};
 
-use super::{Column, Comparison};
+use super::Comparison;
 use point::CURVES;
 use scenarios::{Scenario, moments};
 use serde::Serialize;
@@ -112,13 +112,6 @@ pub fn edges(choices: &[Choice]) -> impl Iterator<Item = (usize, usize)> {
         };
         (0..choice.points.len()).filter(fails_beside).map(move |file| (index, file))
     })
-}
-
-impl Comparison {
-    /// Marks a point whose `column` the simulated release cannot have.
-    pub fn check_release(&self, column: &Column, point: &mut Point) {
-        point.needs_newer_sanlock = self.needs_newer_sanlock(column);
-    }
 }
 
 #[derive(Clone, PartialEq, Debug)]

@@ -105,7 +105,8 @@ impl Comparison {
         Some(format!("With {}, {text}", if is_equal { "each setting" } else { column.name_within() }))
     }
 
-    pub(super) fn needs_newer_sanlock(&self, column: &Column) -> bool {
+    #[doc(hidden)]
+    pub fn needs_newer_sanlock(&self, column: &Column) -> bool {
         self.profile == ProfileName::Sanlock385.id() && column.watchdog != FIXED_WATCHDOG
     }
 

@@ -26,6 +26,7 @@ pub(super) fn run(arguments: &Arguments, scenarios: &[Scenario], screen: &mut Sc
     let json = Destination::of(arguments.json.as_deref(), Content::Json, arguments.force)?;
     let csv = Destination::of(arguments.csv.as_deref(), Content::Csv, arguments.force)?;
     let page = Destination::of(arguments.report.as_deref(), Content::Page, arguments.force)?;
+    let scenarios = &distinct(scenarios);
     let axes = axes(arguments, scenarios)?;
     let (places, settings): (Vec<_>, Vec<_>) = choices(arguments, &axes)?.into_iter().unzip();
     let files = scenarios.iter().map(|scenario| FileSweep::new(arguments, scenario, &settings, scenarios.len() > 1));
@@ -55,6 +56,17 @@ pub(super) fn run(arguments: &Arguments, scenarios: &[Scenario], screen: &mut Sc
         screen.say(&format!("Page: {}\n", page.path().display()))?;
     }
     Ok(if is_interrupted { 3 } else { 0 })
+}
+
+/// Drops the repetitions of a file, and names files by their paths where their names are equal.
+fn distinct(scenarios: &[Scenario]) -> Vec<Scenario> {
+    let is_new = |(index, it): &(usize, &Scenario)| scenarios[..*index].iter().all(|earlier| earlier.file != it.file);
+    let named = |(_, it): (usize, &Scenario)| {
+        let is_ambiguous = scenarios::origin::is_own(it)
+            && scenarios.iter().any(|other| other.name == it.name && other.file != it.file);
+        Scenario { name: if is_ambiguous { it.file.clone() } else { it.name.clone() }, ..it.clone() }
+    };
+    scenarios.iter().enumerate().filter(is_new).map(named).collect()
 }
 
 fn axes(arguments: &Arguments, scenarios: &[Scenario]) -> Result<Vec<Axis>, Misuse> {

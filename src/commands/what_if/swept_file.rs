@@ -10,9 +10,13 @@ use reports::account::{Harm, harm};
 use reports::what_if::sweep::{Badness, Choice, Point, PointRuns, SweptFile};
 use reports::what_if::{Column, Comparison, Estimate};
 use scenarios::acceptance::Acceptance;
-use scenarios::{Experiment, RunId, RunKind, Scenario, Settings, SplitBrainSearch, moments};
+use scenarios::{Experiment, ProfileName, RunId, RunKind, Scenario, Settings, SplitBrainSearch, moments};
 use std::ops::Range;
+use tune::hazard::is_open_to_newcomers;
 use tune::scripted;
+
+const OPEN_AFTER_UPGRADE: &str =
+    "this needs a newer sanlock, and with 5.1.1 a host that joins can take the lease of a healthy host";
 
 pub(super) struct FileSweep<'a> {
     /// Its variants are those of the samples.
@@ -45,7 +49,10 @@ impl<'a> FileSweep<'a> {
         for (choice, variant) in choices.iter().zip(&plain) {
             // The wait for the storage follows a swept io_timeout, as in the advice of `tune`, unless the user has set it.
             let wait = scripted::other_wait(variant).filter(|_| arguments.is_swept("io_timeout"));
-            let wait = wait.filter(|wait| wait.0.iter().all(|(key, _)| choice.value(key).is_none()));
+            let wait = wait.filter(|wait| {
+                let keys = wait.0.iter().map(|(key, _)| key.as_str()).chain(["fails_after"]);
+                keys.map(|key| choice.value(key)).all(|value| value.is_none())
+            });
             let settings = choice.and(&wait.clone().unwrap_or_default());
             experiments.push(Experiment::with(scenario, profile, &settings).map_err(|why| refusal(&settings, why))?);
             all.push(settings);
@@ -89,7 +96,10 @@ impl<'a> FileSweep<'a> {
 
         let column = self.work.with_timeouts(Column::new(settings.to_string(), &sample, variant, scenario), variant);
         let runs = PointRuns::new(variant, profile, &sample, gate.as_ref());
-        let mut point = Point::new(runs, &column, self.work.hazards_of(variant).first().map(|hazard| hazard.words()));
+        let needs_newer_sanlock = self.frame.needs_newer_sanlock(&column);
+        let hazard = self.work.hazards_of(variant).first().map(|hazard| hazard.words());
+        let is_open = needs_newer_sanlock && is_open_to_newcomers(variant, ProfileName::Sanlock51, column.io_timeout);
+        let mut point = Point::new(runs, &column, hazard.or(is_open.then_some(OPEN_AFTER_UPGRADE)));
         let failure = gate.as_ref().and_then(|gate| gate.failure.as_ref());
         let (worst, property) = match runs.worst() {
             Some(place) => (Some(RunId::new(kind, seeds.start + place as u64)), None),
@@ -99,7 +109,7 @@ impl<'a> FileSweep<'a> {
         point.again = worst.map(|run| self.command(index, run) + &wanted);
         point.wait = self.waits[index].as_ref().map(Settings::to_string);
         point.failover_seconds = (!lacks_timeout(variant)).then(|| failover(variant));
-        self.frame.check_release(&column, &mut point);
+        point.needs_newer_sanlock = needs_newer_sanlock;
         if index == self.samples.len() {
             self.samples.push(sample);
             self.results.push((column, worst));

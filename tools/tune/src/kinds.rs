@@ -166,11 +166,11 @@ pub(crate) struct Observed {
 impl Observed {
     /// Runs all seeds to their ends, whatever property they violate. `jobs` is the number of threads.
     pub(crate) fn run_all(scenario: &Scenario, jobs: usize) -> Result<Vec<Observed>, BadScenario> {
-        let runs = scenarios::map_in_parallel(0..RUNS, jobs, &|| true, |seed| {
+        let experiment = scenarios::Experiment::of(scenario, ProfileName::Sanlock51);
+        let runs = experiment.sample(scenarios::RunKind::Plain, 0..RUNS, scenarios::Runner::new(jobs), |case| {
             let mut observed = Observed::default();
-            let case = Case { blind: true, ..Case::new(scenario, ProfileName::Sanlock51, seed) };
-            let report = RunRequest::of(&case).sink(&mut observed).run();
-            (observed, report)
+            let report = RunRequest::of(&Case { blind: true, ..case }).sink(&mut observed).run();
+            Some((observed, report))
         });
         let (mut tested, mut all) = (Tested::default(), Vec::new());
         for (observed, report) in runs {

@@ -42,7 +42,7 @@ fn cell(sweep: &Sweep, choice: &Choice) -> Html {
         return html!("<td class={}>{}<small>{}</small></td>", class(choice.standing()), words, notes.concat());
     }
     let is_recommended = sweep.recommended().is_some_and(|it| it.at == choice.at) && sweep.failover_curve().is_some();
-    notes.extend(is_recommended.then_some("cheapest"));
+    notes.extend(is_recommended.then_some("best"));
     // The cheapest good pair has the strongest colour.
     let costs = || sweep.choices.iter().filter(|it| it.is_good()).filter_map(Choice::failover);
     let (least, most) = (costs().fold(f64::MAX, f64::min), costs().fold(0.0, f64::max));
@@ -65,6 +65,9 @@ fn key(sweep: &Sweep) -> Html {
     ];
     if sweep.choices.iter().any(|choice| !matches!(choice.standing(), Standing::Good | Standing::Bad)) {
         lines.push(html!("<span><i class='sw may'></i>unsafe or not tested: do not choose it</span>"));
+    }
+    if cost.is_some() && sweep.recommended().is_some() {
+        lines.push(html!("<span>best: the shortest failover that passes, without a newer sanlock if possible</span>"));
     }
     if sweep.choices.iter().any(|choice| choice.is_good() && choice.needs_newer_sanlock()) {
         lines.push(html!("<span>* needs a sanlock newer than 3.8.5, whose watchdog is always 60 s</span>"));

@@ -1,5 +1,6 @@
 //! The changes that keep a second owner out: leases, and a watchdog that works.
 
+use super::waits::Wait;
 use super::{Change, Proposal, Proposals, Setter};
 use crate::cause::{Cause, Culprit, Key};
 use crate::hosts::Setting;
@@ -31,12 +32,15 @@ impl Proposals<'_> {
             ),
             _ => return,
         };
-        let setter = Setter { title, ..Setter::new(Key::Lease, "lease=true".to_owned(), cause, text) };
+        let mut setter = Setter { title, ..Setter::new(Key::Lease, "lease=true".to_owned(), cause, text) };
         if !is_unused {
             return self.add(setter);
         }
         let with_leases = setter.settings.parse::<Settings>().and_then(|it| self.scenario.to_judge_with(&it));
         let scenario = with_leases.ok().filter(|_| self.lacks_lease()).unwrap_or_else(|| self.scenario.clone());
+        if let Some(wait) = Wait::fitting(&scenario).filter(|wait| wait.was_longer) {
+            setter.order += &format!(" With it, set {}.", wait.words);
+        }
         self.add_made(scenario, ProfileName::Hardened, setter);
     }
 

@@ -39,7 +39,7 @@ pub(super) struct Wait {
     before: String,
     /// The new value, as the object of "set".
     pub(super) words: String,
-    was_longer: bool,
+    pub(super) was_longer: bool,
     /// Whether it had an end before.
     pub(super) is_finite: bool,
 }

@@ -41,12 +41,26 @@ impl Sweep {
 
     fn headline_without_good_value(&self) -> String {
         let values = match &self.axes[..] {
-            [axis] => format!("{} of {}", axis.setting, self.span(&self.choices)),
+            [axis] => format!("{} of {}", axis.setting, self.tried(&self.choices)),
             _ => format!("pair of {}", self.settings()),
         };
         let is_certain = self.choices.iter().all(|choice| choice.standing() == Standing::Bad);
         let result = if is_certain { "passed" } else { "passed and is known to be safe" };
         format!("No {values} {result}{}", if self.files.len() > 1 { " in all files" } else { "" })
+    }
+
+    /// Names some neighbours on the only axis, and implies nothing about values between them that were not tried.
+    fn tried(&self, choices: &[Choice]) -> String {
+        match choices {
+            _ if !self.skips_values(choices) => self.span(choices),
+            [one, other] => format!("{} or {}", self.value(one, 0), self.value(other, 0)),
+            _ => format!("{} ({} values)", self.span(choices), choices.len()),
+        }
+    }
+
+    fn skips_values(&self, choices: &[Choice]) -> bool {
+        let number = |choice: &Choice| self.axes[0].values[choice.at[0]].1;
+        choices.windows(2).any(|pair| number(&pair[1]) - number(&pair[0]) > 1.0)
     }
 
     fn settings(&self) -> String {
@@ -55,7 +69,7 @@ impl Sweep {
 
     fn good_values(&self, is_good: impl Fn(&Choice) -> bool) -> String {
         let stretches = self.choices.chunk_by(|one, other| is_good(one) == is_good(other));
-        stretches.filter(|it| is_good(&it[0])).map(|it| self.span(it)).collect::<Vec<_>>().join(", or ")
+        stretches.filter(|it| is_good(&it[0])).map(|it| self.tried(it)).collect::<Vec<_>>().join(", or ")
     }
 
     /// Names a choice within a sentence.
@@ -119,7 +133,9 @@ impl Sweep {
             [file] => Some(format!("None of them suits {}, whatever the other files need.", self.name_of(*file))),
             files => {
                 let needs = files.iter().map(|file| needs(*file)).collect::<Vec<_>>().join(", but ");
-                Some(format!("The files conflict: {needs}. Change another setting, or relax a limit."))
+                let is_coarse = self.is_grid() || self.skips_values(&self.choices);
+                let first = if is_coarse { "Try the values between these. If none passes, change" } else { "Change" };
+                Some(format!("The files conflict: {needs}. {first} another setting, or relax a limit."))
             }
         }
     }
@@ -151,7 +167,7 @@ impl Sweep {
 
     fn failure(&self, file: usize, point: &Point) -> String {
         if let (0, Some(what)) = (point.bad_runs, &point.failure) {
-            return format!("only one of the gate's further runs failed: {}", shown(what));
+            return format!("the gate failed: {}", shown(what));
         }
         let (count, longest) = (
             format!("{} of {}", grouped(point.bad_runs as u64), counted(point.runs as u64, "run")),

@@ -2,13 +2,10 @@
 
 use crate::account::Harm;
 use crate::results::CampaignVerdict;
-use crate::what_if::{Column, Estimate, verdict_of};
+use crate::what_if::{Column, Estimate, LIMITS_ON_TIME, verdict_of};
 use model::history::{Property, Symptom};
 use scenarios::{Expected, FailedRun, Judgement, ProfileName, Scenario, Wait, moments};
 use serde::Serialize;
-
-/// The invariants behind `restart_within` and `active_within`.
-const LIMITS_ON_TIME: [Property; 2] = [Property::Up, Property::Reactivation];
 
 /// What a sweep says about a value. The worst comes last.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
