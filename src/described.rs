@@ -91,7 +91,8 @@ pub(crate) fn violating_case<'a>(
 /// Returns the property that a run must want, so that it goes on past earlier violations to the failure in a result.
 /// `None`: there are no earlier ones. Only the search for a split brain finds a failed assertion after them unasked.
 pub(crate) fn wanted_past_others(judged: &CheckResult) -> Option<Property> {
-    judged.past_others().map(|id| Property::from_id(id).unwrap_or(Property::Exclusion))
+    let for_assertion = if judged.has_failure_of_user() { scenarios::LAST_PROPERTY } else { Property::Exclusion };
+    judged.past_others().map(|id| Property::from_id(id).unwrap_or(for_assertion))
 }
 
 /// Returns the text about a result that is not the expected one: the account of its run if it has one, its verdict, and

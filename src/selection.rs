@@ -59,6 +59,14 @@ pub(crate) fn scenarios(words: &[String], kind: Kind) -> Result<Vec<Scenario>, M
     Ok(scenarios)
 }
 
+pub(crate) fn require_profile(scenario: &Scenario, profile: scenarios::ProfileName) -> Result<(), Misuse> {
+    if scenario.can_run_under(profile) {
+        return Ok(());
+    }
+    let possible = scenario.profiles().map(|it| it.id()).collect::<Vec<_>>().join(" or ");
+    Err(Misuse::new(format_args!("--profile: expected {possible} for {}, found {profile}", scenario.file)))
+}
+
 /// Returns a line for each possible mistake in the files of these scenarios.
 pub(crate) fn remarks(scenarios: &[Scenario]) -> impl Iterator<Item = String> {
     let of_files = scenarios.iter().filter(|scenario| !scenario.remarks.is_empty() && is_own(scenario));

@@ -8,11 +8,13 @@ use crate::misuse::{Misuse, plain};
 use crate::sanlock;
 use crate::selection::is_scenario_file;
 use inputs::{Source, Unreadable};
-use lease_core::printable::quoted;
+use lease_core::printable::{quoted, shown};
 use model::external::External;
 use page::kept::{self, NoTrace};
 use real::Sanlock;
-use scenarios::{EngineUnderTest, ProfileName, Replay, Run as _, Scenario, TextLines, Trace, TraceFile, transfer};
+use scenarios::{
+    EngineUnderTest, ProfileName, Replay, Run as _, Scenario, TextLines, Trace, TraceFile, Verdict, transfer,
+};
 use std::borrow::Cow;
 use std::io::Read as _;
 use std::path::Path;
@@ -225,14 +227,27 @@ pub(crate) fn engine_under_test(
 pub(crate) const NOT_JUDGED: &str = "The older leaselab that recorded this run did not keep enough to repeat its \
     failure. Record it again with leaselab simulate --trace.";
 
-/// Returns the lines that say that a replay has run the seed, and whether that gave the recorded run. Empty if it has
-/// repeated the actions.
+/// Returns why no run can tell whether the failure of a trace still happens. `None`: one can.
+pub(crate) fn why_not_judged(head: &Trace) -> Option<String> {
+    match head.failure_of_user().and_then(Verdict::user_failure).filter(|_| head.lacks_code()).map(|it| it.invariant())
+    {
+        Some(Some(name)) => Some(format!(
+            "Only the invariant \"{}\" can judge this trace. In a Rust test, give both to leaselab::Gate.",
+            shown(name)
+        )),
+        Some(None) => Some("Only the Rust test that has recorded this trace can judge it. Run that again.".to_owned()),
+        None => (head.way_of_replay() == Replay::Impossible).then(|| NOT_JUDGED.to_owned()),
+    }
+}
+
+/// Returns the lines that say how a replay has come to its verdict. Empty if the actions alone have shown it.
 pub(crate) fn note_about_seed(head: &Trace, digest: u64) -> String {
     let differs = if digest == head.digest { "" } else { " That gave another run than the one in the file." };
     match head.way_of_replay() {
         Replay::BySeed => {
             format!("The recorded steps alone do not show this result, so the run was simulated again.{differs}\n")
         }
+        _ if head.lacks_code() => "The failure is as the trace states it. Its code was not run again.\n".to_owned(),
         _ => String::new(),
     }
 }

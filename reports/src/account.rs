@@ -243,7 +243,7 @@ impl Account {
         let mut finding = match verdict {
             Verdict::Holds => outage::finding(case, &record),
             Verdict::Violated(violation) => violation::finding(case, &record, violation, failed_ballot.as_ref()),
-            Verdict::Asserted { at, what } => violation::assertion(case, &record, *at, what, verdict.is_own_failure()),
+            Verdict::Asserted { at, what } => violation::assertion(case, &record, *at, what, verdict),
         };
         if let Some(write) = late_write {
             late_write::explain(&mut finding, write, &record, Names(&case.setup));

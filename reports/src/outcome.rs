@@ -25,6 +25,7 @@ pub const OWN_FAILURE: &str = "leaselab's own checker failed";
 pub fn headline_of_assertion(judged: &CheckResult) -> &'static str {
     match judged.sanlock {
         _ if judged.has_own_failure() => OWN_FAILURE,
+        _ if judged.has_failure_of_user() => "An invariant of the user is violated",
         Some(_) => CRASH,
         None => "The lease engine stopped itself",
     }
@@ -158,6 +159,7 @@ pub fn short(judged: &CheckResult) -> String {
         broken_rule(judged).map_or(if judged.sanlock.is_some() { "crash" } else { "assertion" }, |rule| rule.short);
     match (judged.verdict, judged.standing) {
         _ if judged.has_own_failure() => "checker failed".to_owned(),
+        _ if judged.has_failure_of_user() => "own invariant".to_owned(),
         _ if lacks_expected_violation(judged) => "not found".to_owned(),
         (CampaignVerdict::Violated, Expectation::Expected) => format!("known: {broken}"),
         (CampaignVerdict::Violated, _) => broken.to_owned(),

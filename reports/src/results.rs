@@ -19,7 +19,7 @@ use crate::confidence::Share;
 use crate::searched::Searched;
 use model::Limits;
 use model::history::Property;
-use scenarios::{Expected, Outcome, Route, Verdict, Witness};
+use scenarios::{Expected, Outcome, Route, UserFailure, Verdict, Witness};
 use serde::{Deserialize, Serialize};
 use serial::{hex, limits_map};
 use std::collections::BTreeMap;
@@ -170,6 +170,13 @@ impl CheckResult {
         self.property.as_deref() == Some(Verdict::CHECKER)
     }
 
+    /// Whether the described violation is one of the user's invariants.
+    #[doc(hidden)]
+    pub fn has_failure_of_user(&self) -> bool {
+        let is_described = |found: &&ViolatedProperty| Some(&found.property) == self.property.as_ref();
+        self.violations.iter().find(is_described).is_some_and(|found| UserFailure::of(&found.what).is_some())
+    }
+
     /// Returns how many runs a campaign has made.
     pub fn runs(&self) -> u64 {
         self.guided.as_ref().map_or(self.counts.seeds, |guided| guided.runs)
@@ -246,7 +253,7 @@ impl WitnessAdvice {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ViolatedProperty {
     /// The name of the property, such as `I-EX`. It is `assertion` if an assertion of the engine has failed, and
-    /// `checker` if leaselab itself has.
+    /// `checker` if leaselab itself has. An invariant of the user has its own name.
     pub property: String,
     /// The first seed that violates it.
     pub seed: u64,

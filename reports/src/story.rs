@@ -253,7 +253,7 @@ impl Story {
                 let what = &violation.what;
                 ((violation.at, self.narrator.place.actions), format!("{} is violated: {what}", violation.property))
             }
-            Verdict::Asserted { at, what } if verdict.is_own_failure() => {
+            Verdict::Asserted { at, what } if verdict.is_own_failure() || verdict.user_failure().is_some() => {
                 ((*at, self.narrator.place.actions), what.clone())
             }
             Verdict::Asserted { at, what } => {

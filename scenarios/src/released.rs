@@ -5,6 +5,7 @@
 #![allow(deprecated, missing_docs)]
 
 pub(crate) mod runs;
+pub(crate) mod sinks;
 
 use crate::{Case, Outcome};
 

@@ -97,6 +97,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     let mut listener = Listener::new(&case);
     let replayed = replay_run(&trace, &case, &mut listener).map_err(Misuse::new)?;
+    if head.lacks_code() && replayed.verdict.holds() {
+        return not_judged(head, screen);
+    }
     if real.is_none()
         && is_outdated(&trace, &replayed)?
         && let Some(status) = retest::after_replay(&traces::parse(&source)?, &replayed, arguments, screen)?
@@ -170,7 +173,7 @@ fn not_judged(head: &Trace, screen: &mut Screen) -> Result<u8, Misuse> {
     let text = format!(
         "Not decided: the trace states \"{}\", and that cannot be judged.\n{}\n",
         head.verdict,
-        traces::NOT_JUDGED
+        traces::why_not_judged(head).unwrap_or_default()
     );
     screen.with_headline(Severity::Warning).prose(&text).map(|()| 3)
 }

@@ -47,8 +47,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let real = arguments.real.open()?;
     let file = arguments.trace.display().to_string();
     let trace = traces::read(&arguments.trace, real.as_ref())?;
-    if trace.way_of_replay() == Replay::Impossible {
-        return Err(Misuse::new(format_args!("{file}: expected a trace that can be judged. {}", traces::NOT_JUDGED)));
+    if let Some(why) = traces::why_not_judged(&trace) {
+        return Err(Misuse::new(format_args!("{file}: expected a trace that can be judged. {why}")));
     }
     let destination = Destination::new(
         &arguments.output.clone().unwrap_or_else(|| default_output(&arguments.trace)),

@@ -2,6 +2,7 @@
 
 use super::source::Given;
 use super::{Error, Report, Source};
+use crate::View;
 use crate::arguments::cores;
 use crate::harness::canary;
 use crate::harness::gate::minimum::{self, GateOptions};
@@ -12,8 +13,14 @@ use crate::invocation::Invocation;
 use crate::misuse::Misuse;
 use crate::selection::{self, Kind};
 use crate::settings::SettingOptions;
+use lease_core::printable::shown;
+use scenario_run::invariants::Invariants;
 use scenarios::ProfileName;
+use scenarios::origin::with_invariants;
 use std::ops::Range;
+
+const NOT_IN_WORLDS: &str = "Model checking did not check your invariants. It merges states that only the built-in ones \
+    cannot tell apart, so it could miss a violation of yours.";
 
 /// Tests all that some scenarios say, as `leaselab gate` does. It simulates many seeds under each profile that a scenario
 /// is about, searches a scenario with `[check]`, and repeats a trace. The result is the same on every computer.
@@ -27,6 +34,7 @@ pub struct Gate {
     profile: Option<ProfileName>,
     jobs: usize,
     derives_worlds: bool,
+    invariants: Invariants,
 }
 
 impl Gate {
@@ -41,6 +49,7 @@ impl Gate {
             profile: None,
             jobs: cores(),
             derives_worlds: false,
+            invariants: Invariants::default(),
         }
     }
 
@@ -71,6 +80,29 @@ impl Gate {
         self
     }
 
+    /// Adds an invariant of your own, which each simulated run checks as [`Sim::invariant`](crate::Sim::invariant) describes.
+    /// A violation makes the gate red under this name. Its trace is [shrunk](Report::shrunk), and written to `target/leaselab`.
+    ///
+    /// Such a trace is a regression test for a gate that has the invariant of the same name. Any other gate calls it undecided.
+    /// Model checking does not check your invariants, and the report says so.
+    ///
+    /// ```
+    /// let report = leaselab::Gate::new(["power-loss"])
+    ///     .invariant("at most one owner", |view| view.leases().iter().all(|lease| view.owners(lease).len() <= 1))
+    ///     .quick()
+    ///     .run()?;
+    /// report.assert_green();
+    /// # Ok::<(), leaselab::Error>(())
+    /// ```
+    pub fn invariant(
+        mut self,
+        name: impl Into<String>,
+        holds: impl FnMut(&View<'_>) -> bool + Clone + Send + Sync + 'static,
+    ) -> Gate {
+        self.invariants.add(name.into(), holds);
+        self
+    }
+
     /// Uses so many threads, and at least one. The default is one for each core.
     pub fn jobs(self, jobs: usize) -> Gate {
         Gate { jobs: jobs.max(1), ..self }
@@ -80,9 +112,9 @@ impl Gate {
     ///
     /// # Errors
     ///
-    /// If there is nothing to test, or a source or a setting is invalid. A red gate is no error.
+    /// If there is nothing to test, or a source, a setting or the name of an invariant is invalid. A red gate is no error.
     pub fn run(&self) -> Result<Report, Error> {
-        super::with_own_stack(|| self.report())
+        super::with_own_stack(|| self.report()).map_err(Error::of_misuse)
     }
 
     fn report(&self) -> Result<Report, Misuse> {
@@ -92,9 +124,12 @@ impl Gate {
         if let Some(seeds) = self.seeds.as_ref().filter(|seeds| seeds.is_empty()) {
             return Err(Misuse::new(format_args!("expected at least one seed, found {seeds:?}")));
         }
+        if let Some(mistake) = self.invariants.mistake() {
+            return Err(Misuse::new(mistake));
+        }
         let (given, settings) = (Given::of(&self.sources)?, SettingOptions::parse(&self.settings)?);
         let inputs = Inputs::sort(&given.words, &[])?;
-        let traces = inputs
+        let mut traces = inputs
             .traces
             .iter()
             .map(|file| Regression::read(file, None, self.profile))
@@ -105,7 +140,19 @@ impl Gate {
         }
         let mut warnings = selection::remarks(&scenarios).chain(inputs.warnings()).collect::<Vec<_>>();
         let invocation = Invocation { settings: settings.value(), ..Invocation::default() };
-        let named = Selection::named(settings.apply(scenarios)?, self.depth).under(self.profile)?;
+        let has_runs = scenarios.iter().any(|scenario| scenario.check.is_none());
+        if !self.invariants.names().is_empty() {
+            let searched = scenarios.iter().filter(|scenario| scenario.check.is_some() || self.derives_worlds);
+            warnings.extend(searched.map(|scenario| format!("{}: {NOT_IN_WORLDS}", shown(&scenario.name))));
+        }
+        let in_traces = traces.iter_mut().flat_map(|trace| trace.add_invariants(&self.invariants)).collect::<Vec<_>>();
+        let mut unchecked = self.invariants.names();
+        unchecked.retain(|name| !has_runs && in_traces.iter().all(|checked| checked != name));
+        let unchecked = unchecked.iter().map(|name| format!("No run has checked the invariant \"{name}\"."));
+
+        let watch = self.invariants.leaked();
+        let scenarios = settings.apply(scenarios)?.into_iter().map(|scenario| with_invariants(scenario, watch));
+        let named = Selection::named(scenarios.collect(), self.depth).under(self.profile)?;
         let (selection, canary) = (
             Selection { has_settings: invocation.settings.is_some(), derives_worlds: self.derives_worlds, ..named },
             canary::scenario(),
@@ -116,6 +163,11 @@ impl Gate {
         findings.take_self_tests(&canary);
         findings.test_traces(&traces, false, &Unattended);
         warnings.extend(findings.unused_settings(&invocation).map(str::to_owned));
+        // One list of invariants may serve the gates of several traces, each of which is about one of them.
+        if traces.is_empty() {
+            return Ok(Report::new(&findings, warnings, &given).with_failures(unchecked));
+        }
+        warnings.extend(unchecked);
         Ok(Report::new(&findings, warnings, &given))
     }
 }

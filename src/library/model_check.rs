@@ -77,7 +77,7 @@ impl ModelCheck {
     ///
     /// If the source is invalid, has only one host, or cannot run under the profile. A violation is no error.
     pub fn run(&self) -> Result<Report, Error> {
-        super::with_own_stack(|| self.report())
+        super::with_own_stack(|| self.report()).map_err(Error::of_misuse)
     }
 
     fn report(&self) -> Result<Report, Misuse> {

@@ -1,10 +1,11 @@
 //! The result of a gate or a model check, for a test.
 
+use super::kept;
 use super::source::Given;
 use crate::harness::gate::minimum::Findings;
 use reports::outcome;
 use reports::results::CheckResult;
-use scenarios::Trace;
+use scenarios::{Trace, UserFailure};
 use std::fmt;
 
 /// The verdicts of a [`Gate`](crate::Gate) or a [`ModelCheck`](crate::ModelCheck). As text, it says what went wrong, with
@@ -21,22 +22,31 @@ pub struct Report {
     /// The text of the worst scenario if it has no file, with a request to save it.
     file_to_save: String,
     trace: Option<Trace>,
+    shrunk: Option<Trace>,
 }
 
 impl Report {
     pub(super) fn new(findings: &Findings<'_>, mut warnings: Vec<String>, given: &Given) -> Report {
         let mut wrong = findings.checked.iter().filter(|check| check.is_wrong()).collect::<Vec<_>>();
         wrong.sort_by_key(|check| (check.is_stale(), outcome::worst_first(&check.judged)));
-        let mut failures = Vec::new();
+        let (mut failures, mut shrunk) = (Vec::new(), None);
+        let trace = wrong.first().and_then(|worst| worst.trace());
+        let is_of_user = wrong.first().is_some_and(|worst| worst.judged.has_failure_of_user());
         if let [worst, others @ ..] = &wrong[..] {
-            failures.push(worst.failure());
+            let mut text = worst.failure();
+            if let Some(trace) = trace.as_ref().filter(|_| is_of_user && worst.retested.is_none()) {
+                let files;
+                (shrunk, files) = kept::shrink_and_write(trace);
+                text += &files;
+            }
+            failures.push(text);
             failures.extend(
                 others.iter().map(|check| format!("{}Again: {}\n", outcome::line(&check.judged), check.again())),
             );
         }
         failures.extend(findings.different.iter().map(|different| format!("{different}\n")));
 
-        let results = findings.checked.iter().map(|check| check.judged.clone()).collect::<Vec<_>>();
+        let results = findings.checked.iter().map(|check| with_names_of_user(check.judged.clone())).collect::<Vec<_>>();
         warnings.extend(findings.warnings().lines().map(str::to_owned));
         warnings.extend(outcome::never_happened_in_each(&results));
         for subject in &findings.bounded_searches {
@@ -47,9 +57,18 @@ impl Report {
             warnings,
             failures,
             faults: findings.accepted() + &findings.faults(),
-            file_to_save: wrong.first().map_or(String::new(), |worst| given.file_to_save(worst.scenario)),
-            trace: wrong.first().and_then(|worst| worst.trace()),
+            file_to_save: wrong
+                .first()
+                .filter(|_| !is_of_user)
+                .map_or(String::new(), |worst| given.file_to_save(worst.scenario)),
+            trace,
+            shrunk,
         }
+    }
+
+    pub(super) fn with_failures(mut self, more: impl Iterator<Item = String>) -> Report {
+        self.failures.extend(more.map(|failure| failure + "\n"));
+        self
     }
 
     /// Whether each verdict is the one that its scenario expects. "Undecided" and "not exercised" are not green.
@@ -81,6 +100,24 @@ impl Report {
     pub fn trace(&self) -> Option<&Trace> {
         self.trace.as_ref()
     }
+
+    /// Returns a short run with the same violation as [`Report::trace`], if a simulated run has violated an invariant of yours.
+    pub fn shrunk(&self) -> Option<&Trace> {
+        self.shrunk.as_ref()
+    }
+}
+
+/// Within the harness, all invariants of the user count as one property.
+fn with_names_of_user(mut result: CheckResult) -> CheckResult {
+    for found in &mut result.violations {
+        if let Some(name) = UserFailure::of(&found.what).and_then(UserFailure::invariant) {
+            if result.property.as_ref() == Some(&found.property) {
+                result.property = Some(name.to_owned());
+            }
+            found.property = name.to_owned();
+        }
+    }
+    result
 }
 
 impl fmt::Display for Report {

@@ -65,6 +65,7 @@ mod overlapping_faults;
 mod overwriting;
 mod own_files;
 mod own_gate;
+mod own_invariants;
 mod pages;
 mod proofs;
 mod prove;

@@ -89,7 +89,7 @@ use crate::excuse::Excused;
 use crate::external::ExternalSetup;
 use crate::holders::Protected;
 use crate::instant::Instant;
-use crate::setup::{Host, ResourceIx, Setup};
+use crate::setup::{Host, LockspaceIx, ResourceIx, Setup};
 use kinds::{Kind, Kinds};
 use lease_core::api::{ClientId, Holding, Task, errno};
 use lease_core::format::Name;
@@ -235,6 +235,11 @@ impl History {
 
     pub fn counts(&self) -> &Counts {
         &self.counter.counts
+    }
+
+    /// Whether the host has joined the lockspace, and has not begun to kill its users or to leave it.
+    pub(crate) fn has_joined(&self, host: Host, lockspace: LockspaceIx) -> bool {
+        self.ledger.host(host).current(lockspace).is_some_and(|instance| instance.phase == ledger::Phase::Joined)
     }
 
     /// What the checks have not judged so far.

@@ -95,7 +95,7 @@ impl VerdictText {
                 at: Some(violation.at.0),
             },
             Verdict::Asserted { at, what } => {
-                let word = if verdict.is_own_failure() { Verdict::CHECKER } else { Verdict::ASSERTION };
+                let word = verdict.property().unwrap_or(Verdict::ASSERTION);
                 VerdictText { word, property: None, what: what.clone(), at: Some(at.0) }
             }
         }

@@ -17,7 +17,7 @@ use lease_core::printable::shown;
 use model::Instant;
 use model::history::{Property, Symptom, Violation};
 use model::setup::{Host, Process, ResourceIx, Setup};
-use scenarios::Case;
+use scenarios::{Case, Verdict};
 use text::number::length;
 
 /// Whether a violation of this property is a state with an end, and not a single event. With shared LVM, writes of
@@ -27,14 +27,19 @@ pub(super) fn lasts(property: Property, setup: &Setup) -> bool {
 }
 
 /// Returns the finding of a run that ended because an assertion failed at `at`. `what` is its message.
-/// `is_own`: whether it is one of leaselab itself.
-pub(super) fn assertion(case: &Case<'_>, record: &RunRecord, at: Instant, what: &str, is_own: bool) -> Finding {
+pub(super) fn assertion(case: &Case<'_>, record: &RunRecord, at: Instant, what: &str, verdict: &Verdict) -> Finding {
     let why = shown(what.lines().next().unwrap_or_default()).to_string();
     // Up to four causes, and the assertion as the last step.
     let mut steps = causes(&record.facts, &Focus { at, hosts: &[], subject: None, property: None }, 4);
     let (time, engine) = (record.clock.time(at), super::engine(case));
     let (kind, step, headline, lead) = match case.scenario.external {
-        _ if is_own => (
+        _ if verdict.user_failure().is_some() => (
+            "Test failed",
+            "The user's code ended the run",
+            format!("T{}", &why[1..]),
+            vec![format!("That was at {time}, in a run with {engine}.")],
+        ),
+        _ if verdict.is_own_failure() => (
             "Failure of leaselab",
             "leaselab stopped the run",
             OWN_FAILURE.to_owned(),

@@ -105,5 +105,7 @@ impl Acceptance {
 /// Returns the scenario with the fixes of these known bugs.
 pub fn with_fixes(scenario: &Scenario, bugs: &[&str]) -> Scenario {
     let more = Behaviours { with: bugs.iter().map(|bug| (*bug).to_owned()).collect(), ..Behaviours::default() };
-    scenario.with_behaviours(&more).expect("any file can have any fix").with_lines_of(scenario)
+    // Such runs look only for a split brain, and an invariant of the user could end one before it.
+    crate::origin::with_invariants(scenario.with_behaviours(&more).expect("any file can have any fix"), None)
+        .with_lines_of(scenario)
 }

@@ -10,13 +10,16 @@ use crate::site::SiteTable;
 use model::checker::contender::ContenderPlan;
 use model::checker::plan::BallotOptions;
 use model::setup::{DISKS_MAX, Host, HostSet, LOCKSPACES_MAX};
+use model::world::Watch;
 use sim_disk::Ending;
+use std::fmt;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Extras {
     pub(crate) provenance: Provenance,
     /// Whether options have changed the text since the scenario was created.
     pub(crate) is_changed: bool,
+    pub(crate) invariants: UserInvariants,
     /// By the number of each profile whose result `[expect]` states as a table.
     pub(crate) accepted: ByIndex<Accepted, { ProfileName::EVERY.len() }>,
     /// Whether processes send their requests about leases on their registered connections, and not on second ones.
@@ -44,6 +47,24 @@ pub struct Extras {
     pub io_timeouts: ByIndex<u8, LOCKSPACES_MAX>,
     /// The keys of each event with `slow-io`, in the order of the script.
     pub slow_periods: ByIndex<SlowPeriod, SLOW_PERIODS_MAX>,
+}
+
+/// The watch of which each run gets a copy. The text of a scenario does not contain it, so it takes no part in comparisons.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct UserInvariants(pub(crate) Option<&'static dyn Watch>);
+
+impl PartialEq for UserInvariants {
+    fn eq(&self, _: &UserInvariants) -> bool {
+        true
+    }
+}
+
+impl Eq for UserInvariants {}
+
+impl fmt::Debug for UserInvariants {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.is_some().fmt(f)
+    }
 }
 
 /// Who has created a scenario. It decides how much a gate tests, and never what a fault does.

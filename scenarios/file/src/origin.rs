@@ -1,9 +1,10 @@
-//! Reads and passes on the [`Provenance`] of a scenario.
+//! Reads and passes on what a scenario has beside its text: its [`Provenance`], and the invariants of a user.
 
 pub use crate::extras::Provenance;
 
 use crate::reader::BadScenario;
 use crate::scenario::{Scenario, extras_of};
+use model::world::Watch;
 
 pub fn provenance(scenario: &Scenario) -> Provenance {
     extras_of(scenario).provenance
@@ -28,12 +29,23 @@ pub fn created_by(provenance: Provenance, mut scenario: Scenario) -> Scenario {
     scenario
 }
 
-/// Parses another text of a scenario, which keeps its name, its file and its provenance.
+/// Returns the invariants of a user that the runs of a scenario check. A world has none: its reductions keep only what the
+/// built-in invariants can see, so a search could pass although one of these is violated.
+pub fn invariants(scenario: &Scenario) -> Option<&'static dyn Watch> {
+    extras_of(scenario).invariants.0.filter(|_| scenario.check.is_none())
+}
+
+pub fn with_invariants(mut scenario: Scenario, invariants: Option<&'static dyn Watch>) -> Scenario {
+    scenario.manager.settings.extras.invariants.0 = invariants;
+    scenario
+}
+
+/// Parses another text of a scenario, which keeps its name, its file, its provenance and its invariants.
 pub fn with_text(scenario: &Scenario, text: &str) -> Result<Scenario, BadScenario> {
     let mut new = Scenario::parse_as(provenance(scenario), &scenario.name, &scenario.file, text)?;
     // A user's scenario has no original, and must equal the one that is parsed from its text.
     new.manager.settings.extras.is_changed = !is_own(scenario) && (is_changed(scenario) || new.text != scenario.text);
-    Ok(new)
+    Ok(with_invariants(new, invariants(scenario)))
 }
 
 /// Parses a scenario from a trace, a part of a campaign or another leaselab. These formats have no provenance, so this

@@ -3,6 +3,7 @@
 //! Each step of the world leaves its events and notices as news in `cx.run_sink`. Each trait `Has..` gives the code of
 //! one actor access to its state.
 
+use crate::by_hand::{ByHand, HasByHand};
 use crate::case::Case;
 use crate::clients::state::{Clients, HasClients};
 use crate::clients::{admins, killpath, processes};
@@ -37,6 +38,7 @@ pub struct AllActors {
     pool: Pool,
     pub(crate) hosted: Hosted,
     lvm: Lvm,
+    pub(crate) by_hand: ByHand,
     /// The next occurrence of each timed fault.
     pub(crate) injection: Vec<Entry>,
     /// The entry of `injection` that a hard case has brought forward, and when it was due.
@@ -67,6 +69,7 @@ impl AllActors {
             pool: Pool::new(case, queue),
             hosted: Hosted::default(),
             lvm: Lvm::new(case, queue),
+            by_hand: ByHand::default(),
             injection: Vec::new(),
             advanced: None,
             healed_at: Instant::NEVER,
@@ -128,6 +131,12 @@ impl HasNetwork for AllActors {
 impl HasPool for AllActors {
     fn pool_mut(&mut self) -> &mut Pool {
         &mut self.pool
+    }
+}
+
+impl HasByHand for AllActors {
+    fn by_hand(&mut self) -> &mut ByHand {
+        &mut self.by_hand
     }
 }
 
@@ -231,7 +240,10 @@ fn on_event(cx: &mut Simulation<'_>, index: usize) {
             Role::Machine => libvirt::on_answer(cx, host, process, &request, &result),
             Role::Pool => pool::on_answer(cx, host, process, &result),
             Role::Lvmlockd(_) => {}
-            Role::Client => processes::on_answer(cx, host, process, &request, &result),
+            Role::Client => {
+                cx.actors.by_hand.on_answer(host, process, &result);
+                processes::on_answer(cx, host, process, &request, &result);
+            }
         },
         Event::Told { host, process: None, request, result } => {
             admins::on_answer(cx, host, &request, &result);

@@ -25,6 +25,7 @@ use scenario_file::commands::AdminCommand;
 use scenario_file::faults::{Fault, FaultPlan, Trigger};
 use scenario_file::lvm::{LvmOrder, LvmPlan};
 use scenario_file::new_names::NewNames;
+use scenario_file::origin::invariants;
 use scenario_file::profile::ProfileName;
 use scenario_file::random::{RandomStream, Range};
 use scenario_file::records::sectors_of;
@@ -107,6 +108,7 @@ impl<'a> Case<'a> {
             .with_stray_writes(|disk| self.scenario.mount(disk).is_some_and(|mount| mount.lets_failed_writes_land()))
             .with_servers(|disk| self.scenario.server(disk))
             .with_external(self.external())
+            .with_watch(invariants(self.scenario).filter(|_| !self.blind).map(|watch| watch.copy()))
     }
 
     /// Returns the meter of harm before the first event.

@@ -180,6 +180,8 @@ pub struct Context<'a, A> {
     pub actions: u64,
     /// Whether code of the world is running, so that a replay would repeat a panic.
     pub(crate) in_step: bool,
+    /// Whether a user's test has given an order, so that the seed no longer repeats the run.
+    pub(crate) is_driven: bool,
     /// The result of the run. `None` until the run ends.
     pub verdict: Option<Verdict>,
     pub actors: A,
@@ -223,6 +225,7 @@ impl<'a, A: Actors> Context<'a, A> {
             marks: Vec::new(),
             actions: 0,
             in_step: false,
+            is_driven: false,
             verdict: None,
         }
     }

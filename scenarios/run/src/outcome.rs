@@ -2,6 +2,7 @@
 //! [`Outcome`] adds the statistics.
 
 use crate::losses::Loss;
+use crate::user_failure::UserFailure;
 use lease_core::api::Coverage;
 use model::history::{Counts, Property, Symptom, Violation};
 use model::{Instant, World};
@@ -35,6 +36,8 @@ pub enum Culprit {
     /// leaselab's world or its checks.
     Checker,
     Simulator,
+    /// See [`UserFailure`].
+    User,
 }
 
 /// The result of a run.
@@ -44,7 +47,7 @@ pub enum Verdict {
     Holds,
     /// An invariant was violated.
     Violated(Violation),
-    /// An assertion failed: in the engine, in a real program, or in leaselab itself.
+    /// An assertion failed: in the engine, in a real program, or in leaselab itself. Or an invariant or a test of the user did.
     Asserted {
         /// When it failed.
         at: Instant,
@@ -60,6 +63,9 @@ impl Verdict {
     /// Takes the place of a property's name if leaselab itself has failed.
     #[doc(hidden)]
     pub const CHECKER: &str = "checker";
+    /// Takes the place of a property's name if an invariant or a test of the user has failed.
+    #[doc(hidden)]
+    pub const USER: &str = "user";
 
     /// Returns the verdict for a panic with this message between the steps of the world.
     pub(crate) fn of_panic_in_simulator(at: Instant, what: &str) -> Verdict {
@@ -72,6 +78,7 @@ impl Verdict {
         match self {
             Verdict::Asserted { what, .. } if what.starts_with(IN_WORLD) => Some(Culprit::Checker),
             Verdict::Asserted { what, .. } if what.starts_with(IN_SIMULATOR) => Some(Culprit::Simulator),
+            Verdict::Asserted { .. } if self.user_failure().is_some() => Some(Culprit::User),
             Verdict::Asserted { .. } => Some(Culprit::Daemon),
             Verdict::Holds | Verdict::Violated(_) => None,
         }
@@ -80,7 +87,12 @@ impl Verdict {
     /// Whether leaselab itself has failed. The run then says nothing about the engine.
     #[doc(hidden)]
     pub fn is_own_failure(&self) -> bool {
-        self.culprit().is_some_and(|culprit| culprit != Culprit::Daemon)
+        matches!(self.culprit(), Some(Culprit::Checker | Culprit::Simulator))
+    }
+
+    #[doc(hidden)]
+    pub fn user_failure(&self) -> Option<UserFailure<'_>> {
+        if let Verdict::Asserted { what, .. } = self { UserFailure::of(what) } else { None }
     }
 
     pub fn holds(&self) -> bool {
@@ -88,12 +100,13 @@ impl Verdict {
     }
 
     /// Returns the name of the violated invariant in result files. A failed assertion of the engine is called
-    /// `assertion`, and one of leaselab itself `checker`. `None`: all invariants held.
+    /// `assertion`, one of leaselab itself `checker`, and a failure of the user's code `user`. `None`: all invariants held.
     pub fn property(&self) -> Option<&'static str> {
         match self {
             Verdict::Holds => None,
             Verdict::Violated(violation) => Some(violation.property.id()),
             Verdict::Asserted { .. } if self.is_own_failure() => Some(Verdict::CHECKER),
+            Verdict::Asserted { .. } if self.user_failure().is_some() => Some(Verdict::USER),
             Verdict::Asserted { .. } => Some(Verdict::ASSERTION),
         }
     }
@@ -110,9 +123,13 @@ impl Verdict {
     }
 }
 
-/// Returns the text of the verdict without its digits, so that failures compare equal whatever their numbers.
-pub fn without_digits(verdict: &Verdict) -> String {
-    verdict.to_string().chars().filter(|char| !char.is_ascii_digit()).collect()
+/// Whether two verdicts have the same words, whatever their numbers. Only in the name of an invariant do digits count.
+pub fn have_same_words(one: &Verdict, other: &Verdict) -> bool {
+    let without_digits = |verdict: &Verdict| verdict.to_string().replace(|char: char| char.is_ascii_digit(), "");
+    match (one.user_failure(), other.user_failure()) {
+        (None, None) => without_digits(one) == without_digits(other),
+        (one, other) => one == other,
+    }
 }
 
 /// Whether the verdict arises between the steps of the world, so that the actions of its run do not lead to it.
@@ -123,7 +140,8 @@ pub fn needs_seed(verdict: &Verdict) -> bool {
 
 /// Returns the verdict for a panic with this message in a step of `world`.
 pub fn verdict_of_panic(world: &World, at: Instant, what: String) -> Verdict {
-    Verdict::Asserted { at, what: if world.has_daemon_panicked() { what } else { format!("{IN_WORLD}{what}") } }
+    let names_culprit = world.has_daemon_panicked() || UserFailure::of(&what).is_some();
+    Verdict::Asserted { at, what: if names_culprit { what } else { format!("{IN_WORLD}{what}") } }
 }
 
 impl fmt::Display for Verdict {
@@ -133,6 +151,7 @@ impl fmt::Display for Verdict {
             Verdict::Violated(violation) => {
                 write!(f, "violated {} at {}: {}", violation.property, violation.at, violation.what)
             }
+            Verdict::Asserted { at, what } if self.user_failure().is_some() => write!(f, "{what} (at {at})"),
             Verdict::Asserted { at, what } => write!(f, "assertion at {at}: {what}"),
         }
     }

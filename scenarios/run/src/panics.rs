@@ -2,8 +2,43 @@
 //! print to standard error.
 
 use model::checker::panics::{catch_quietly, is_quiet, while_quiet};
-use std::panic::{set_hook, take_hook};
+use std::any::Any;
+use std::cell::Cell;
+use std::fmt;
+use std::panic::{AssertUnwindSafe, catch_unwind, set_hook, take_hook};
 use std::sync::Once;
+
+thread_local! {
+    /// Where this thread has panicked last. Only a hook learns that.
+    static LOCATION: Cell<Option<String>> = const { Cell::new(None) };
+}
+
+/// A panic in the code of a user.
+#[derive(Clone, Debug)]
+pub struct Panic {
+    message: String,
+    /// `None`: another hook has replaced ours.
+    location: Option<String>,
+}
+
+impl fmt::Display for Panic {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "panicked at {}: {}", self.location.as_deref().unwrap_or("an unknown place"), self.message)
+    }
+}
+
+/// Runs code of a user, and returns its panic as `Err`. The panic is printed as usual unless this thread is quiet.
+#[inline]
+pub fn catch<R>(work: impl FnOnce() -> R) -> Result<R, Panic> {
+    install_hook();
+    catch_unwind(AssertUnwindSafe(work))
+        .map_err(|panic| Panic { message: message_of(&*panic), location: LOCATION.take() })
+}
+
+fn message_of(panic: &(dyn Any + Send)) -> String {
+    let text = panic.downcast_ref::<String>().map(String::as_str);
+    text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("a panic without a text").to_owned()
+}
 
 /// Installs, once, a panic hook that prints nothing for a quiet thread, and calls the earlier hook for all others.
 fn install_hook() {
@@ -11,6 +46,8 @@ fn install_hook() {
     HOOK.call_once(|| {
         let usual = take_hook();
         set_hook(Box::new(move |panic| {
+            // This fails only while the thread ends.
+            _ = LOCATION.try_with(|location| location.set(panic.location().map(ToString::to_string)));
             if !is_quiet() {
                 usual(panic);
             }
@@ -29,10 +66,7 @@ pub fn all_quietly<R>(work: impl FnOnce() -> R) -> R {
 /// print their panics as usual: all threads share one panic hook, which is set once and checks a flag of the thread.
 pub fn quietly<R>(work: impl FnOnce() -> R) -> Result<R, String> {
     install_hook();
-    catch_quietly(work).map_err(|panic| {
-        let text = panic.downcast_ref::<String>().map(String::as_str);
-        text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("a panic without a text").to_owned()
-    })
+    catch_quietly(work).map_err(|panic| message_of(&*panic))
 }
 
 #[cfg(test)]

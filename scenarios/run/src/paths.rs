@@ -57,8 +57,7 @@ pub(crate) fn cut(
 /// Whether a path stays cut until the last of its cuts has ended. Otherwise the first end opens it, because random cuts
 /// alone never overlap.
 fn may_overlap(cx: &Context<'_, impl HasIos>) -> bool {
-    let scenario = cx.case.scenario;
-    scenario.script.iter().any(|event| moments::is_cut(&event.command))
+    cx.is_driven || cx.case.scenario.script.iter().any(|event| moments::is_cut(&event.command))
 }
 
 fn state_of(cx: &Context<'_, impl HasIos>, host: Host, disk: DiskId) -> PathState {
@@ -134,6 +133,16 @@ pub(crate) fn mend(cx: &mut Context<'_, impl HasIos>, host: Host, only: Option<u
                 hosts::undo_after(cx, Undo::Reconnect(host, disk), micros);
             }
             _ => set_paths(cx, host, Some(disk.0), PathState::Open)?,
+        }
+    }
+    Ok(())
+}
+
+/// Mends those paths of a host that are cut.
+pub(crate) fn restore(cx: &mut Context<'_, impl HasIos>, host: Host) -> Result<(), Illegal> {
+    for disk in selected_disks(cx, None) {
+        if latest_cut(cx, host, disk).is_some() {
+            mend(cx, host, Some(disk.0))?;
         }
     }
     Ok(())

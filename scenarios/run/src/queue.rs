@@ -174,6 +174,19 @@ impl<T: Copy> EventQueue<T> {
         }
     }
 
+    /// Returns the time and the content of the entry that [`EventQueue::pop`] would take.
+    pub(crate) fn peek(&mut self) -> Option<(Instant, T)> {
+        loop {
+            let top = self.heap.first().copied().unwrap_or(Due::NEVER);
+            let first = self.soon.last().map_or(top, |soon| top.min(*soon));
+            let slot = self.slots.get(first.slot() as usize)?;
+            if first < top || slot.due == top && !slot.is_soon {
+                return Some((first.at(), slot.what));
+            }
+            self.update_top(top.slot());
+        }
+    }
+
     /// Unschedules the entry that is due first, and returns its time, the entry and its content. Moves the limit of the
     /// short list to [`SOON_WITHIN`] after that time.
     #[inline]
@@ -266,7 +279,9 @@ mod tests {
                 }
                 1 => {
                     let expected = sorted.iter().enumerate().filter_map(|(who, due)| due.map(|due| (due, who))).min();
+                    let peeked = (which % 2 == 0).then(|| queue.peek());
                     let popped = queue.pop().map(|(at, _, number)| (at, number));
+                    assert!(peeked.is_none_or(|peeked| peeked == popped));
                     assert_eq!(popped, expected.map(|((at, _), who)| (at, who)));
                     if let Some((_, who)) = expected {
                         sorted[who] = None;

@@ -26,7 +26,7 @@ use crate::queue::Entry;
 use crate::report::RunReport;
 use crate::steps::QueuedStep;
 use crate::tape::Observer;
-use crate::{forbidden, hosted, injection, io_outcomes, liveness, lvm, outlook, overtime, script, steering};
+use crate::{by_hand, forbidden, hosted, injection, io_outcomes, liveness, lvm, outlook, overtime, script, steering};
 use lease_core::api::DiskId;
 use model::history::Property;
 use model::setup::Host;
@@ -154,8 +154,14 @@ impl<'a> Simulation<'a> {
     /// Runs like [`Simulation::run_until`]. If the run follows its situation, calls `go_on` after each entry of the
     /// queue that has had an occasion, and stops when it returns false.
     pub fn run_watched(&mut self, actions: u64, go_on: &mut dyn FnMut(&Self) -> bool) {
+        self.run_entries(u64::MAX, actions, go_on);
+    }
+
+    /// Runs like [`Simulation::run_watched`], for at most so many entries of the queue.
+    pub(crate) fn run_entries(&mut self, mut entries: u64, actions: u64, go_on: &mut dyn FnMut(&Self) -> bool) {
         let caught = quietly(|| {
-            while self.verdict.is_none() && self.actions < actions {
+            while self.verdict.is_none() && self.actions < actions && entries > 0 {
+                entries -= 1;
                 self.watch_progress();
                 if self.run_sink.situation.is_some() {
                     steering::steer(self);
@@ -323,6 +329,7 @@ fn perform(cx: &mut Simulation<'_>, entry: Entry, what: QueuedStep) {
         QueuedStep::Inject(fault) => injection::inject(cx, entry, fault),
         QueuedStep::Undo(undo) => injection::undo(cx, entry, undo),
         QueuedStep::Script(event) => script::step(cx, entry, event),
+        QueuedStep::ByHand => by_hand::step(cx, entry),
         QueuedStep::Program(host, process) => processes::apply_killpath(cx, entry, host, process),
         // Takes a snapshot of each disk, for stale reads. No host is concerned, so `Host(0)` stands for any.
         QueuedStep::Remember => {

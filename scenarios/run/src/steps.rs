@@ -35,6 +35,8 @@ pub(crate) enum QueuedStep {
     Undo(Undo),
     /// The event with this index in the script happens.
     Script(u16),
+    /// A user's test gives an order.
+    ByHand,
     /// The killpath program of a process takes effect.
     Program(Host, Process),
     /// The disks are saved, for stale reads.

@@ -16,8 +16,8 @@ use scenario_file::released::translated;
 use scenario_file::route::{Branch, Route};
 use scenario_file::scenario::Scenario;
 use scenario_run::case::Case;
+use scenario_run::outcome::have_same_words;
 use scenario_run::outcome::needs_seed;
-use scenario_run::outcome::without_digits;
 use scenario_run::request::RunRequest;
 use scenario_run::simulate::{Outcome, Verdict};
 
@@ -285,7 +285,7 @@ impl Shrinker<'_> {
 fn is_same_failure(one: &Verdict, other: &Verdict) -> bool {
     match (one, other) {
         // One symptom stands for all rules of an audit.
-        _ if needs_seed(other) => without_digits(one) == without_digits(other),
+        _ if needs_seed(other) || other.user_failure().is_some() => have_same_words(one, other),
         (Verdict::Violated(one), Verdict::Violated(other)) => one.symptom == other.symptom,
         (Verdict::Asserted { .. }, Verdict::Asserted { .. }) => one.property() == other.property(),
         _ => false,

@@ -1,16 +1,33 @@
 //! The released functions that make runs. Each wraps a [`RunRequest`] or a [`Study`], which the workspace uses itself.
 
-use crate::{Campaign, Case, GoOn, Outcome, ProfileName, RunRequest, Scenario, Study, Summary};
+use super::sinks::with_sink;
+use crate::trace;
+use crate::{Campaign, Case, GoOn, Outcome, ProfileName, RunRequest, Scenario, Study, Summary, Trace};
 use model::{Instant, Sink};
 
 /// Runs one seed of a scenario. `sink` receives all events. To repeat the run, its actions are enough.
+///
+/// # Panics
+///
+/// If `sink` panics.
+#[track_caller]
 pub fn simulate(scenario: &Scenario, profile: ProfileName, seed: u64, sink: &mut dyn Sink) -> Outcome {
     run_case(&Case::new(scenario, profile, seed), sink)
 }
 
-/// Runs a case. A failed assertion ends the run and becomes its verdict.
+/// Runs a case. A failed assertion of the engine ends the run and becomes its verdict.
+///
+/// # Panics
+///
+/// If `sink` panics.
+#[track_caller]
 pub fn run_case(case: &Case<'_>, sink: &mut dyn Sink) -> Outcome {
-    RunRequest::of(case).sink(sink).run().outcome
+    with_sink(sink, |sink| RunRequest::of(case).sink(sink).run().outcome)
+}
+
+/// Does what [`record`](crate::record()) does. `sink` receives all events, too.
+pub fn record_with(case: &Case<'_>, sink: &mut dyn Sink) -> (Outcome, Trace) {
+    with_sink(sink, |sink| trace::record::record_while(case, sink, &|| true))
 }
 
 /// Another name for [`run_case`].
@@ -20,7 +37,7 @@ pub fn run_case_dyn(case: &Case<'_>, sink: &mut dyn Sink) -> Outcome {
 
 /// Runs a case while `go_on` returns true: see [`RunRequest::go_on`].
 pub fn run_while(case: &Case<'_>, sink: &mut dyn Sink, go_on: &mut dyn FnMut(Instant) -> bool) -> Outcome {
-    RunRequest::of(case).sink(sink).go_on(go_on).run().outcome
+    with_sink(sink, |sink| RunRequest::of(case).sink(sink).go_on(go_on).run().outcome)
 }
 
 /// See [`RunRequest::past_violation`].
@@ -31,7 +48,7 @@ pub fn run_past_violation(
     sink: &mut dyn Sink,
     go_on: &mut dyn FnMut(Instant) -> bool,
 ) -> Option<Instant> {
-    RunRequest::of(case).sink(sink).go_on(go_on).past_violation(actions, digest)
+    with_sink(sink, |sink| RunRequest::of(case).sink(sink).go_on(go_on).past_violation(actions, digest))
 }
 
 /// Returns whether a fault of the case hits a host that holds a lease or runs a VM. `None`: `go_on` has returned false
@@ -93,7 +110,7 @@ pub fn run_guided_generated_campaign(
 
 /// See [`Study::first_seed`].
 pub fn run_first_seed(campaign: &Campaign<'_>, sink: &mut dyn Sink, go_on: GoOn<'_>) -> (Outcome, Summary) {
-    let (report, summary) = Study::of(campaign).go_on(go_on).first_seed(sink);
+    let (report, summary) = with_sink(sink, |sink| Study::of(campaign).go_on(go_on).first_seed(sink));
     (report.outcome, summary)
 }
 

@@ -227,7 +227,9 @@ impl<'a> Experiment<'a> {
         let has_limits = scenario.limits_harm() || moments::has_limits(scenario) && !expects_violation;
         let last = report.outcome.verdict.property().and_then(Property::from_id);
         let first = report.outcome.passed.first().copied().or(last);
-        own.is_strict || has_limits && first.is_none_or(|property| !own.names(property))
+        own.is_strict
+            || report.outcome.verdict.user_failure().is_some()
+            || has_limits && first.is_none_or(|property| !own.names(property))
     }
 
     /// Looks for a split brain that needs none of the accepted bugs, also in the pinned seeds and the hard cases.

@@ -70,6 +70,9 @@ pub struct Retest {
 impl Retest {
     pub fn of(trace: &Trace, engine: &EngineUnderTest, go_on: &dyn Fn() -> bool) -> Retest {
         let mut is_outdated = false;
+        if trace.lacks_code() {
+            return Retest { run: trace.clone(), is_outdated, other: None, split_brain: None };
+        }
         let (mut run, origin) = find_run(trace, engine, &mut is_outdated, go_on);
         run.origin = if run.digest == trace.digest { Origin::Recorded } else { origin };
         let mut retest = Retest { run, is_outdated, other: None, split_brain: None };
@@ -194,7 +197,9 @@ fn unnamed_split_brain(case: &Case<'_>, violated: impl IntoIterator<Item = Prope
 fn is_failure_of(trace: &Trace, verdict: &Verdict) -> bool {
     match (trace.symptom(), verdict) {
         (Some(symptom), Verdict::Violated(violation)) => violation.symptom == symptom,
-        _ => Claim::of(verdict) == trace.verdict,
+        _ => {
+            Claim::of(verdict) == trace.verdict && verdict.user_failure().is_some() == trace.failure_of_user().is_some()
+        }
     }
 }
 

@@ -14,6 +14,7 @@
 //! route 0:1f-c2                                            of a guided run; usually missing
 //! verdict violated I-EX                                    or: holds, or: asserted
 //! symptom TwoOwnersOnTwoHosts                              how it is violated; missing up to 0.6.0
+//! failure 49.000000 the user's invariant "x" is violated  when and how the user's code failed; usually missing
 //! wanted I-EX                                              the run continued after other violations; usually missing
 //! replay by seed                                           the actions do not show the verdict; usually missing
 //! digest 0123456789abcdef                                  of all events
@@ -42,6 +43,7 @@
 pub(crate) mod aftermath;
 pub(crate) mod bisect;
 pub mod cause;
+pub(crate) mod driven;
 pub(crate) mod mend;
 pub(crate) mod read;
 pub(crate) mod record;
@@ -59,6 +61,7 @@ use model::history::{Property, Symptom};
 use model::limits::Budget;
 use model::setup::Setup;
 use model::{Action, Instant, Limits};
+use scenario_file::origin::invariants;
 use scenario_file::profile::ProfileName;
 use scenario_file::released;
 use scenario_file::route::Route;
@@ -71,6 +74,9 @@ use std::fmt;
 
 /// The only version of the format that this program writes and reads.
 pub(crate) const VERSION: u32 = 1;
+
+/// The invariant that is checked only when a run ends. A run that wants it goes past all others to a failure of the user's.
+pub const LAST_PROPERTY: Property = Property::Residue;
 
 /// A recorded run.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -101,6 +107,8 @@ pub struct Trace {
     pub(crate) route: Route,
     /// See [`Trace::symptom`].
     symptom: Option<Symptom>,
+    /// See [`Trace::failure_of_user`].
+    failure: Option<Verdict>,
     pub(crate) replay: Replay,
     pub(crate) origin: Origin,
 }
@@ -166,7 +174,7 @@ pub enum Claim {
     Holds,
     /// This invariant was violated.
     Violated(Property),
-    /// An assertion failed: in the engine, in a real program, or in leaselab itself.
+    /// An assertion failed: in the engine, in a real program, or in leaselab itself. Or an invariant or a test of the user did.
     Asserted,
 }
 
@@ -226,9 +234,31 @@ impl Trace {
         self.symptom.filter(|symptom| self.verdict == Claim::Violated(symptom.property()))
     }
 
+    /// Returns the verdict that the trace states, if an invariant or a test of the user has failed.
+    #[doc(hidden)]
+    pub fn failure_of_user(&self) -> Option<&Verdict> {
+        self.failure.as_ref().filter(|_| self.verdict == Claim::Asserted)
+    }
+
+    /// Whether only code of the user could judge the trace, and its scenario does not have that. A replay with exactly
+    /// the recorded events then takes the stated failure on trust. No other run says anything about it.
+    #[doc(hidden)]
+    pub fn lacks_code(&self) -> bool {
+        self.lacks_code_in(&self.scenario)
+    }
+
+    pub(crate) fn lacks_code_in(&self, scenario: &Scenario) -> bool {
+        let failure = self.failure_of_user().and_then(Verdict::user_failure);
+        failure.is_some_and(|failure| failure.invariant().is_none() || invariants(scenario).is_none())
+    }
+
     /// Returns the property whose violation alone counts when the run is repeated with a change.
     pub(crate) fn property_under_test(&self) -> Option<Property> {
-        if let Claim::Violated(property) = self.verdict { Some(property) } else { self.wanted }
+        match self.verdict {
+            Claim::Violated(property) => Some(property),
+            _ if self.failure_of_user().is_some() => Some(LAST_PROPERTY),
+            _ => self.wanted,
+        }
     }
 
     /// Returns the case of the trace: the settings from which a replay builds the world before the first action.
@@ -311,6 +341,9 @@ impl fmt::Display for Head<'_> {
         writeln!(f, "verdict {}", head.verdict)?;
         if let Some(symptom) = head.symptom() {
             writeln!(f, "symptom {}", symptom.id())?;
+        }
+        if let Some(Verdict::Asserted { at, what }) = head.failure_of_user() {
+            writeln!(f, "failure {at} {what}")?;
         }
         if let Some(wanted) = head.wanted {
             writeln!(f, "wanted {wanted}")?;

@@ -18,6 +18,7 @@ use scenario_file::scenario::Scenario;
 use scenario_file::scenario::has_caw_by_default;
 use scenario_run::case::Case;
 use scenario_run::marks::Mark;
+use scenario_run::outcome::Verdict;
 use std::borrow::Cow;
 use std::io::{self, Write};
 
@@ -211,6 +212,14 @@ impl<'a> Reader<'a> {
             true => Some(self.read_field("symptom", "an id such as TwoOwnersOnTwoHosts", Symptom::from_id)?),
             false => None,
         };
+        let failure = match self.peek().is_some_and(|line| line.starts_with("failure ")) {
+            true => Some(self.read_field("failure", "a moment and what the user's code has found", |text| {
+                let (at, what) = text.split_once(' ')?;
+                Some(Verdict::Asserted { at: parse_moment(at)?, what: what.to_owned() })
+                    .filter(|it| it.user_failure().is_some())
+            })?),
+            false => None,
+        };
         let wanted = match self.peek().is_some_and(|line| line.starts_with("wanted ")) {
             true => Some(self.read_field("wanted", "a property", Property::from_id)?),
             false => None,
@@ -262,6 +271,7 @@ impl<'a> Reader<'a> {
             setup,
             route,
             symptom,
+            failure,
             replay,
             origin: super::Origin::Recorded,
         })

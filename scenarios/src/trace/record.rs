@@ -30,15 +30,10 @@ pub(crate) enum Detail {
 
 /// Simulates a case (a scenario with a profile and a seed), and returns the outcome and the trace of the run.
 pub fn record(case: &Case<'_>) -> (Outcome, Trace) {
-    record_with(case, &mut ())
+    record_while(case, &mut (), &|| true)
 }
 
-/// Simulates a case, and returns the outcome and the trace of the run. `sink` receives all events, too.
-pub fn record_with(case: &Case<'_>, sink: &mut dyn Sink) -> (Outcome, Trace) {
-    record_while(case, sink, &|| true)
-}
-
-/// Does what [`record_with`] does, but stops the run when `go_on` returns false.
+/// Does what [`record`] does, but passes all events to `sink`, too, and stops the run when `go_on` returns false.
 pub(crate) fn record_while(case: &Case<'_>, sink: &mut dyn Sink, go_on: &dyn Fn() -> bool) -> (Outcome, Trace) {
     let mut lines = Vec::new();
     let outcome = stream_lines(case, Detail::All, sink, &mut |line| {
@@ -209,6 +204,7 @@ impl Trace {
             setup: case.setup.clone(),
             route: case.route.clone(),
             symptom: if let Verdict::Violated(violation) = verdict { Some(violation.symptom) } else { None },
+            failure: verdict.user_failure().map(|_| verdict.clone()),
             replay: if needs_seed(verdict) { Replay::BySeed } else { Replay::ByActions },
             origin: super::Origin::Recorded,
         }

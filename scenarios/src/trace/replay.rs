@@ -16,7 +16,7 @@
 //! replayed by its seed ([`Replay::BySeed`]), and its choices only explain it.
 
 use crate::trace::read::{Reader, TraceFile, lines_of};
-use crate::trace::record::{Detail, MarkInserter, Recorder, record_with, stream_lines};
+use crate::trace::record::{Detail, MarkInserter, Recorder, record_while, stream_lines};
 use crate::trace::run::Run;
 use crate::trace::{BadTrace, Claim, Head, Line, Replay, Trace};
 use lease_core::api::{Answer, Request};
@@ -104,8 +104,8 @@ pub struct Difference {
     pub found: String,
 }
 
-/// Replays a trace leniently. `case` is that of [`Trace::case`], perhaps with a mutant (a deliberate bug) added.
-pub fn replay(trace: &Trace, case: &Case<'_>, sink: &mut dyn Sink) -> Replayed {
+/// Replays a trace leniently. A panic of `sink` counts as a failure of leaselab.
+pub(crate) fn replay(trace: &Trace, case: &Case<'_>, sink: &mut dyn Sink) -> Replayed {
     replay_run(trace, case, sink).expect("the lines of a trace are in memory")
 }
 
@@ -131,7 +131,7 @@ fn case_of_seed<'a>(head: &Trace, case: &Case<'a>) -> Option<Case<'a>> {
 /// Replays a trace leniently. Returns the result, and the trace as the current program would write it.
 pub fn replay_and_record(trace: &Trace, case: &Case<'_>, sink: &mut dyn Sink) -> (Replayed, Trace) {
     if let Some(case) = case_of_seed(trace, case) {
-        let (outcome, written) = record_with(&case, sink);
+        let (outcome, written) = record_while(&case, sink, &|| true);
         return (Replayed::of_seed(outcome), Trace { story: trace.story.clone(), ..written });
     }
     let mut recorder = Recorder::new(&case.setup, Detail::All, sink);
@@ -366,6 +366,8 @@ pub(crate) struct Player<'a, S> {
     recorded: Option<(u64, u64)>,
     /// The missed deadline that the last mark states, if the world alone does not show that it was missed.
     stated_deadline: Option<Violation>,
+    /// See [`Trace::lacks_code`].
+    stated_failure: Option<Verdict>,
     /// Whether the replay continues after any violation.
     past_violations: bool,
 }
@@ -418,13 +420,15 @@ impl<'a, S: Sink> Player<'a, S> {
             verdict: None,
             recorded: None,
             stated_deadline: None,
+            stated_failure: None,
             past_violations: false,
         }
     }
 
     /// Creates a replay of the lines of the trace with this head.
     pub(crate) fn of_trace(head: &Trace, case: &Case<'_>, sink: &'a mut S) -> Player<'a, S> {
-        Player { recorded: Some((head.actions, head.digest)), ..Player::new(case, sink) }
+        let stated_failure = head.failure_of_user().filter(|_| head.lacks_code_in(case.scenario)).cloned();
+        Player { recorded: Some((head.actions, head.digest)), stated_failure, ..Player::new(case, sink) }
     }
 
     /// Plays the choices and marks of a run up to the time `until`, or fewer if the replay ends earlier.
@@ -498,6 +502,13 @@ impl<'a, S: Sink> Player<'a, S> {
     /// Ends the replay, and returns its result and the marks that it has kept. A replay without a failure holds.
     pub(crate) fn finish(mut self) -> (Replayed, Vec<PlacedMark>) {
         self.trust_stated_deadline();
+        if let Some((actions, digest)) = self.recorded
+            && digest == self.replay_sink.digest.value()
+            && self.stated_failure.is_some()
+        {
+            // The step in which an invariant has failed does not count as an action.
+            (self.verdict, self.actions) = (self.stated_failure.take(), actions);
+        }
         self.replay_sink.sink.remark(Remark::Excused(self.world.history().excused()));
         let replayed = Replayed {
             verdict: self.verdict.unwrap_or(Verdict::Holds),

@@ -46,7 +46,7 @@ use model::setup::Host;
 use scenario_run::case::Case;
 use scenario_run::decisions::{Command, IoKind, Move, Nth, Plan, StepKind, Timed};
 use scenario_run::marks::Mark;
-use scenario_run::outcome::without_digits;
+use scenario_run::outcome::have_same_words;
 use scenario_run::simulate::Verdict;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -125,6 +125,9 @@ type MaySpend<'a> = &'a mut dyn FnMut(u64) -> bool;
 fn shrink_keeping(trace: &Trace, flaws: &[Flaw], actions: u64, go_on: MaySpend<'_>) -> Result<Shrunk, NotShrinkable> {
     if trace.verdict == Claim::Holds {
         return Err(NotShrinkable::Holds);
+    }
+    if trace.lacks_code() {
+        return Err(NotShrinkable::Differs { expected: trace.verdict, found: "no code of the user to run".to_owned() });
     }
     let case = trace.case();
     let lines = trace.binding().collect::<Vec<_>>();
@@ -393,7 +396,7 @@ impl<'a> Search<'a> {
                 (new.symptom, &new.hosts, new.subject) == (old.symptom, &old.hosts, old.subject)
             }
             // An assertion has nothing but its message.
-            (new @ Verdict::Asserted { .. }, old) => without_digits(new) == without_digits(old),
+            (new @ Verdict::Asserted { .. }, old) => have_same_words(new, old),
             _ => false,
         };
         is_same

@@ -68,6 +68,11 @@ impl GateCheck<'_> {
         let has_hard_witness =
             scenario.expected(*profile).witnesses().iter().filter_map(|it| it.seed).any(hard_cases::is_hard);
         match judged.seed {
+            // No command has the user's invariants.
+            _ if judged.has_failure_of_user() && self.retested.is_some() => "this test".to_owned(),
+            Some(seed) if judged.has_failure_of_user() => {
+                format!("this test with .profile(ProfileName::{profile:?}).seeds({seed}..{})", seed.saturating_add(1))
+            }
             _ if self.retested.is_some() => {
                 format!("leaselab replay {} --expect holds{}", quoted(&judged.scenario), invocation.programs)
             }

@@ -28,6 +28,9 @@ pub(super) enum Expect {
 pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Screen) -> Result<u8, Misuse> {
     let trace = traces::read_as_recorded(&arguments.trace, real)?;
     let engine = traces::engine_under_test(&arguments.trace, &trace, real, arguments.profile)?;
+    if trace.lacks_code() {
+        return super::not_judged(&trace, screen);
+    }
     interrupt::listen();
     print(&trace, &engine, retest::run(&trace, &engine, &interrupt::Interrupts), arguments, screen)
 }
@@ -39,6 +42,9 @@ pub(super) fn after_replay(
     arguments: &Arguments,
     screen: &mut Screen,
 ) -> Result<Option<u8>, Misuse> {
+    if trace.lacks_code() {
+        return Ok(None);
+    }
     interrupt::listen();
     let (run, mut warnings) = retest::run(trace, &EngineUnderTest::Recorded, &interrupt::Interrupts);
     // Without a symptom, a search may have found another bug. That does not outweigh a replay in which every action fit.

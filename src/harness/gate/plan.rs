@@ -260,11 +260,7 @@ impl Selection {
     /// Judges each scenario under this profile alone. `None`: under those that its file is about.
     pub(crate) fn under(self, profile: Option<ProfileName>) -> Result<Selection, Misuse> {
         for scenario in self.scenarios.iter().chain(&self.large) {
-            if let Some(profile) = profile.filter(|profile| !scenario.can_run_under(*profile)) {
-                let possible = scenario.profiles().map(ProfileName::id);
-                let (possible, file) = (possible.collect::<Vec<_>>().join(" or "), &scenario.file);
-                return Err(Misuse::new(format_args!("--profile: expected {possible} for {file}, found {profile}")));
-            }
+            profile.map_or(Ok(()), |profile| crate::selection::require_profile(scenario, profile))?;
         }
         Ok(Selection { profile, ..self })
     }

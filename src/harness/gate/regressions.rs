@@ -12,7 +12,9 @@ use lease_core::printable::{quoted, shown};
 use real::Sanlock;
 use reports::results::{CampaignEvidence, CheckResult, Counts, Extent, ViolatedProperty};
 use reports::verdict::{self, CampaignFacts};
-use scenarios::{Claim, EngineUnderTest, Expected, ProfileName, Replay, Scenario, Trace, Verdict, replay};
+use scenario_run::invariants::Invariants;
+use scenarios::origin::with_invariants;
+use scenarios::{Claim, EngineUnderTest, Expected, ProfileName, Scenario, Trace, Verdict, replay};
 use std::path::{Path, PathBuf};
 
 /// The arguments of a gate, sorted by what they name.
@@ -112,6 +114,17 @@ impl Regression {
         Ok(Regression { file: path.to_string_lossy().into_owned(), trace, engine })
     }
 
+    /// Lets the trace be judged by the invariant that it is about, or by all if it states that all hold. Returns their names.
+    pub(crate) fn add_invariants(&mut self, all: &Invariants) -> Vec<String> {
+        let own = match self.trace.failure_of_user().and_then(|verdict| verdict.user_failure()?.invariant()) {
+            Some(name) => all.only(name),
+            None if self.trace.verdict == Claim::Holds && self.trace.scenario.check.is_none() => all.clone(),
+            None => return Vec::new(),
+        };
+        self.trace.scenario = with_invariants(self.trace.scenario.clone(), own.leaked());
+        own.names().into_iter().map(str::to_owned).collect()
+    }
+
     pub(crate) fn interrupted(&self) -> CheckResult {
         verdict::interrupted(&self.file, self.trace.profile, &Expected::Holds)
     }
@@ -123,18 +136,18 @@ impl Regression {
             return None;
         }
         let (mut run, warnings) = retest::run(&self.trace, &self.engine, supervisor);
-        let violation = violation_of(&run);
+        let violation = violation_of(&run).filter(|_| !self.trace.lacks_code());
         if violation.is_none() && !supervisor.may_begin() {
             return None;
         }
-        let is_impossible = violation.is_none() && self.trace.way_of_replay() == Replay::Impossible;
+        let why_not_judged = traces::why_not_judged(&self.trace).filter(|_| violation.is_none());
         let evidence = CampaignEvidence {
             scenario: &self.file,
             profile: run.profile.id(),
             expected: &Expected::Holds,
             breaches: violation.into_iter().collect(),
             stale: Vec::new(),
-            extent: if is_impossible { Extent::Cut(traces::NOT_JUDGED) } else { Extent::OneSeed },
+            extent: if why_not_judged.is_some() { Extent::Cut("the trace cannot be judged") } else { Extent::OneSeed },
             stopped: None,
             first_seed: run.seed,
             digest: run.digest,
@@ -155,8 +168,8 @@ impl Regression {
         };
         if judged.property.is_some() {
             refresh_story(&mut run);
-        } else if is_impossible {
-            traces::NOT_JUDGED.clone_into(&mut judged.why);
+        } else if let Some(why) = why_not_judged {
+            judged.why = why;
         } else if let Claim::Violated(property) = self.trace.verdict {
             let rule = if warnings.is_empty() { format!(": {property} holds") } else { String::new() };
             judged.why = format!("the violation of this trace does not happen{rule}");
