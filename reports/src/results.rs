@@ -174,7 +174,7 @@ impl CheckResult {
     #[doc(hidden)]
     pub fn has_failure_of_user(&self) -> bool {
         let is_described = |found: &&ViolatedProperty| Some(&found.property) == self.property.as_ref();
-        self.violations.iter().find(is_described).is_some_and(|found| UserFailure::of(&found.what).is_some())
+        self.violations.iter().find(is_described).is_some_and(ViolatedProperty::is_of_user)
     }
 
     /// Returns how many runs a campaign has made.
@@ -281,6 +281,11 @@ impl ViolatedProperty {
     #[doc(hidden)]
     pub fn is_own_failure(&self) -> bool {
         self.property == Verdict::CHECKER
+    }
+
+    #[doc(hidden)]
+    pub fn is_of_user(&self) -> bool {
+        UserFailure::of(&self.what).is_some()
     }
 
     #[doc(hidden)]

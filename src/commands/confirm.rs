@@ -239,6 +239,9 @@ fn runs_to_confirm(
     for words in subjects.chunks(1).chain(subjects.is_empty().then_some(subjects)) {
         if let Some(word) = words.first().filter(|word| is_trace(word) && !arguments.all) {
             let trace = traces::read_as_recorded(Path::new(word), Some(sanlock))?;
+            if let Some(why) = traces::why_not_judged(&trace).filter(|_| trace.lacks_code()) {
+                return Err(Misuse::new(format_args!("{word}: expected a trace that can be judged. {why}")));
+            }
             all.push((lease_core::printable::quoted(word), Origin::Trace, trace));
             continue;
         }

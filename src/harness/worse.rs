@@ -31,7 +31,7 @@ pub(crate) fn may_hide_one(judged: &CheckResult, options: &CampaignOptions) -> b
 }
 
 /// Searches the violating seed of `facts` and then `seeds`, up to the first split brain, and adds the most harmful
-/// violation to `facts` if it is worse than all that they have. A failure of leaselab's own checker is added,
+/// violation to `facts` if it is worse than all that they have. A failure of leaselab's own checker or of a user's invariant is added,
 /// too. The search ends with `budget`, or after about `actions_max` actions of the engine. Returns how many of `seeds`
 /// were searched, or `None` if the search has found a split brain.
 pub(crate) fn search(
@@ -79,7 +79,7 @@ pub(crate) fn search(
     let is_wrong = judged.standing == Expectation::Unexpected;
     let mut note = |report: &RunReport| {
         let outcome = &report.outcome;
-        if outcome.verdict.is_own_failure() {
+        if outcome.verdict.is_own_failure() || outcome.verdict.user_failure().is_some() {
             own_failure.get_or_insert_with(|| violated_property(outcome, 1));
         }
         let found = if is_wrong {
@@ -159,7 +159,9 @@ fn search_guided(
     let wanted = if subject.scenario.lvm.is_empty() { Property::Exclusion } else { Property::ActiveVolume };
     let options = CampaignOptions { property: Some(wanted), guided: true, count: false, seeds, ..options.clone() };
     let further = campaigns::run(&[subject], &options, supervisor).remove(0).result;
-    let Some(found) = further.violations.iter().find(|found| found.is_split_brain() || found.is_own_failure()) else {
+    let Some(found) =
+        further.violations.iter().find(|found| found.is_split_brain() || found.is_own_failure() || found.is_of_user())
+    else {
         return Some(further.runs());
     };
     facts.guided.iter_mut().zip(&further.guided).for_each(|(guided, further)| guided.add(further));

@@ -227,6 +227,10 @@ impl Cluster<'_> {
     fn error(&self, halt: &Halt) -> Error {
         match (halt, &self.run.driver.run().verdict) {
             (Halt::Refused(why), _) => Error::mistake(format_args!("the scenario does not allow this fault: {why}")),
+            (Halt::Spinning, _) => Error::mistake(
+                "expected time to pass, found thousands of requests at one moment. A refusal can be immediate, so call run_for \
+                 before you try again",
+            ),
             (_, Some(verdict)) if !verdict.holds() => Error::mistake(verdict),
             _ => Error::mistake(format_args!(
                 "the scenario's time is over after {} s. If the test needs more, raise [run] duration",

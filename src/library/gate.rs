@@ -164,7 +164,7 @@ impl Gate {
         findings.test_traces(&traces, false, &Unattended);
         warnings.extend(findings.unused_settings(&invocation).map(str::to_owned));
         // One list of invariants may serve the gates of several traces, each of which is about one of them.
-        if traces.is_empty() {
+        if in_traces.is_empty() {
             return Ok(Report::new(&findings, warnings, &given).with_failures(unchecked));
         }
         warnings.extend(unchecked);

@@ -11,6 +11,7 @@ use crate::selection::{self, Kind};
 use crate::settings::SettingOptions;
 use lease_core::printable::shown;
 use reports::account::Account;
+use reports::outcome::OWN_FAILURE;
 use scenario_run::invariants::Invariants;
 use scenario_run::{panics, user_failure};
 use scenarios::origin::{invariants, with_invariants};
@@ -184,6 +185,10 @@ impl Sim {
         refresh_story(&mut trace);
         let account = Account::of_run(&trace, &|| true).expect("the lines of a trace are in memory");
         let mut text = account.text_with(&described::engine_of(&trace));
+        // The trace can only state that the test has led there.
+        if verdict.is_own_failure() && trace.lacks_code() {
+            text = format!("{OWN_FAILURE}. This is a bug of leaselab: {}\n", shown(&verdict.to_string()));
+        }
         let mut shrunk = None;
         if self.keeps_traces {
             trace.scenario = with_invariants(trace.scenario, invariants(scenario));

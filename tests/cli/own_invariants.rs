@@ -37,6 +37,13 @@ fn a_trace_without_its_code_is_shown_and_not_judged() {
         let page = read(&folder.join("mine.html"));
         assert!(page.contains("Test failed") && !page.contains("<b>free") && !page.contains("<b>mine"));
 
+        run(&folder, "report mine.trace --anonymise -o mine.html --force", 0);
+        assert!(!read(&folder.join("mine.html")).contains(if text.contains("panicked") {
+            "own_invariants.rs"
+        } else {
+            "b&gt;free"
+        }));
+
         // Other events say nothing about the stated failure.
         std::fs::write(folder.join("mine.trace"), text.replace("\nend\n", "\n61.000000 B power-loss\nend\n")).unwrap();
         assert_has(&run(&folder, "replay mine.trace", 3), &["Not decided"]);

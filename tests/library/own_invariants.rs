@@ -109,6 +109,28 @@ fn a_violation_after_an_accepted_one_counts_and_is_recorded() {
 }
 
 #[test]
+fn a_violation_in_a_hard_case_counts_after_an_accepted_one() {
+    let text = crate::support::read(&crate::support::root().join("tests/data/accepted/wrong-status.toml"));
+    let (text, seed) = (text.split("# Added").next().unwrap(), 7_000_000_000_000);
+    // The time of its last join identifies the run.
+    let mut own = None;
+    let result = Sim::new(text).seed(seed).run(|cluster| {
+        cluster.run_until(std::time::Duration::MAX, |view| view.all_joined())?;
+        own = Some(cluster.elapsed());
+        Ok(())
+    });
+    result.unwrap();
+    let mut joined = None;
+    let report = Gate::new([text]).seeds(0..4).invariant("not that run", move |view| {
+        joined = joined.or(view.all_joined().then(|| view.elapsed()));
+        joined != own || view.elapsed().as_secs() < 500
+    });
+    let report = report.run().unwrap();
+    assert_eq!((property(&report), report.results()[0].seed), (Some("not that run"), Some(seed)), "{report}");
+    assert!(report.trace().unwrap().to_string().contains("\"not that run\" is violated"), "{report}");
+}
+
+#[test]
 fn shared_state_is_red_but_not_shrunk() {
     let is_broken = Arc::new(AtomicBool::new(false));
     let seen = Arc::clone(&is_broken);
@@ -124,8 +146,14 @@ fn shared_state_is_red_but_not_shrunk() {
 
 #[test]
 fn worlds_say_that_they_did_not_check() {
+    let scenario = scenarios::Scenario::named("daemon-crash").unwrap();
+    let case = scenarios::Case::new(&scenario, ProfileName::Sanlock385, 0);
     let alone = Gate::new(["check-ballots-2"]).invariant("false", |_| false).quick().run().unwrap();
     assert!(!alone.is_green() && alone.to_string().contains("No run has checked"), "{alone}");
+    let beside_trace =
+        Gate::new(["check-ballots-2", &stored("no-invariant", &scenarios::record(&case).1).to_string_lossy()]);
+    let report = beside_trace.profile(ProfileName::Hardened).invariant("false", |_| false).quick().run().unwrap();
+    assert!(!report.is_green() && report.to_string().contains("No run has checked"), "{report}");
     let both = Gate::new(["check-ballots-2", CRASHES]).invariant("true", |_| true).quick().seeds(0..5).run().unwrap();
     both.assert_green();
     assert!(both.warnings().iter().any(|it| it.starts_with("check-ballots-2: Model checking did not check")), "{both}");

@@ -121,7 +121,7 @@ fn a_cut_outlasts_random_cuts_and_gets_the_owner_killed() -> Result<(), Error> {
 #[test]
 fn mistakes_and_endless_waits_are_errors() {
     type Test = fn(&mut Cluster<'_>) -> Result<(), Error>;
-    let cases: [(Test, &str); 9] = [
+    let cases: [(Test, &str); 10] = [
         (|it| it.crash("X"), r#"expected a host of the scenario (A, B, C), found "X""#),
         (|it| it.acquire("A", "vm1").map(drop), r#"expected a lease of the scenario (R1), found "vm1""#),
         (|it| it.run_until(secs(1), |view| view.is_up("a")), "panicked at tests/library/stepping.rs"),
@@ -129,6 +129,12 @@ fn mistakes_and_endless_waits_are_errors() {
         (|it| it.start_acquire("A", "R1").and_then(|_| it.release("A", "R1")).map(drop), "one request at a time"),
         (|it| it.run_until(secs(5), |view| !view.is_up("A")), "to hold within 5s"),
         (|it| it.cut("A").and_then(|()| it.run_for(Duration::MAX)), "time is over after 1800 s"),
+        (
+            |it| loop {
+                it.release("A", "R1")?;
+            },
+            "call run_for before you try again",
+        ),
         (|it| it.run_until(Duration::MAX, |_| false), "raise [run] duration"),
         (|it| it.run_to_end().and_then(|()| it.crash("A")), "raise [run] duration"),
     ];

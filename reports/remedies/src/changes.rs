@@ -98,6 +98,14 @@ impl Proposal {
             text += &format!(" With it, set {}.", wait.words);
         }
         let scenario = experiment.scenario();
+        let timeouts = tune::scripted::setting(scenario);
+        if sets_timeout
+            && head.profile == scenarios::ProfileName::Sanlock51
+            && 3.0 * timeouts.io_timeout >= timeouts.watchdog
+        {
+            text += " With sanlock 5.1.1, use no lease on a host that has just joined until `sanlock client host_status` \
+                     lists it on all hosts.";
+        }
         is_safe(scenario, head, *key).then(|| Change {
             changed: Changed::to(scenario.clone(), head),
             settings: Some(settings),

@@ -160,7 +160,9 @@ impl CampaignFacts<'_> {
         let campaign = &self.campaign;
         let is_unnamed = |found: &ViolatedProperty| self.is_unexpected(found);
         // The exit status of released versions follows the first violation, unless the file names its profile.
-        let counts = |found: &ViolatedProperty| found.is_own_failure() || self.names_profile && is_unnamed(found);
+        let counts = |found: &ViolatedProperty| {
+            found.is_own_failure() || found.is_of_user() || self.names_profile && is_unnamed(found)
+        };
         if campaign.breaches.iter().any(is_unnamed) || self.further.iter().any(counts) || !self.refused.is_empty() {
             Violations::Unexpected
         } else if campaign.breaches.is_empty() {

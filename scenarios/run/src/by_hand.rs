@@ -12,7 +12,7 @@ use crate::paths::{self, FaultSource};
 use crate::queue::Entry;
 use crate::steps::QueuedStep;
 use lease_core::Refusal;
-use lease_core::api::{Answer, Request};
+use lease_core::api::{Answer, Request, Terms};
 use model::setup::{Host, Process, ResourceIx, Role};
 use model::{Action, Illegal};
 use sim_disk::PathState;
@@ -39,8 +39,10 @@ pub enum Reply {
     Released,
     /// sanlock has refused. If the owner is alive, the reason is [`Refusal::AcquireIdLive`].
     Refused(Refusal),
-    /// No answer will come. The host, its sanlock or the process has died meanwhile, or was not running to begin with.
+    /// No answer will come, because the host, its sanlock or the process has died meanwhile.
     Lost,
+    /// The host's sanlock is not running, or the host or the process is frozen or being killed. It keeps what it holds.
+    NotSent,
 }
 
 impl Reply {
@@ -127,11 +129,11 @@ fn send(cx: &mut Context<'_, impl HasByHand + HasClients>, host: Host, lease: Re
     let request = if acquires { cx.case.setup.acquire(lease) } else { Request::Release { lockspace, resource } };
     let is_sent = is_possible(cx, Action::Ask { host, process: Some(process), request });
     let state = cx.actors.by_hand();
-    state.replies.push((!is_sent).then_some(Reply::Lost));
+    state.replies.push((!is_sent).then_some(Reply::NotSent));
     if is_sent {
         state.open.insert((host, process), state.replies.len() - 1);
         if acquires {
-            processes::ask_acquire(cx, entry, host, process, lease);
+            processes::ask_acquire_on_terms(cx, entry, host, process, lease, Terms::default());
         } else {
             processes::ask_release(cx, entry, host, process, lease);
         }

@@ -19,17 +19,23 @@ pub enum Halt {
     /// The duration of the scenario is over. The recovery phase would undo the orders of the test.
     Duration,
     Refused(Illegal),
+    /// The test keeps giving orders, and lets no time pass.
+    Spinning,
 }
+
+const ORDERS_AT_ONCE_MAX: u32 = 2_000;
 
 pub struct Driver<'a> {
     run: Simulation<'a>,
     /// The time of the test. After a pause, it is later than that of the run.
     clock: Instant,
+    /// The time of the last order, and how many were given then.
+    orders: (Instant, u32),
 }
 
 impl<'a> Driver<'a> {
     pub fn new(run: Simulation<'a>) -> Driver<'a> {
-        Driver { run, clock: Instant::START }
+        Driver { run, clock: Instant::START, orders: (Instant::START, 0) }
     }
 
     pub fn run(&self) -> &Simulation<'a> {
@@ -76,6 +82,10 @@ impl<'a> Driver<'a> {
         }
         if self.run.verdict.is_some() {
             return Err(Halt::Ended);
+        }
+        self.orders = (self.clock, if self.orders.0 == self.clock { self.orders.1 + 1 } else { 1 });
+        if self.orders.1 > ORDERS_AT_ONCE_MAX {
+            return Err(Halt::Spinning);
         }
         let entry = self.run.queue.entry(QueuedStep::ByHand);
         self.run.queue.put(entry, self.clock, 0);

@@ -285,7 +285,7 @@ impl Shrinker<'_> {
 fn is_same_failure(one: &Verdict, other: &Verdict) -> bool {
     match (one, other) {
         // One symptom stands for all rules of an audit.
-        _ if needs_seed(other) || other.user_failure().is_some() => have_same_words(one, other),
+        _ if needs_seed(other) => have_same_words(one, other),
         (Verdict::Violated(one), Verdict::Violated(other)) => one.symptom == other.symptom,
         (Verdict::Asserted { .. }, Verdict::Asserted { .. }) => one.property() == other.property(),
         _ => false,

@@ -306,7 +306,10 @@ impl<'a> Renamed<'a> {
         (case.limits, case.wanted) = (old.limits, old.wanted);
         let new_setup = case.setup.clone();
         drop(case);
-        let head = Trace { story: Vec::new(), lines: Vec::new(), scenario, setup: new_setup, ..old.clone() };
+        let mut head = Trace { story: Vec::new(), lines: Vec::new(), scenario, setup: new_setup, ..old.clone() };
+        if let Some(scenario_run::outcome::Verdict::Asserted { what, .. }) = &mut head.failure {
+            *what = scenario_run::user_failure::of_test("failed");
+        }
         Ok(Renamed { run, setup, head, names })
     }
 }

@@ -129,6 +129,8 @@ fn first_step(worst: &GateCheck<'_>) -> &'static str {
     } else if worst.retested.is_some() && judged.property.is_some() {
         "The recorded run still fails, and this test fails with it until its cause is fixed. The command after \
          \"Again:\" tests only that run."
+    } else if worst.retested.as_ref().is_some_and(scenarios::Trace::lacks_code) {
+        "Test this trace from Rust, and keep it out of the folders that you give to this command."
     } else if judged.verdict == CampaignVerdict::NotExercised && !Gaps::of(worst.scenario, None).is_empty() {
         "Correct or remove the lines of the scenario file that have no effect."
     } else if judged.verdict == CampaignVerdict::NotExercised {

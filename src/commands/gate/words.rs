@@ -36,6 +36,9 @@ impl GateCheck<'_> {
                 let account = self.account().filter(|account| account.verdict.property() == judged.property.as_deref());
                 account.map_or_else(|| outcome::headline(judged), |account| account.finding.headline.clone())
             }
+            _ if self.retested.as_ref().is_some_and(Trace::lacks_code) => {
+                "Not decided: the trace needs the user's code".to_owned()
+            }
             _ if is_canary => "The self-test failed".to_owned(),
             CampaignVerdict::NotExercised if self.answer.is_some() => outcome::headline(judged),
             CampaignVerdict::NotExercised

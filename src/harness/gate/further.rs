@@ -7,7 +7,9 @@ use super::variation::{Variation, VariedScenarios};
 use crate::harness::campaigns::{Seeds, Subject};
 use crate::harness::supervisor::{Supervisor, Update};
 use scenarios::acceptance::with_fixes;
-use scenarios::{Case, Experiment, FailedRun, ProfileName, RunId, RunKind, Runner, Uncounted, moments};
+use scenarios::{
+    Case, Experiment, FailedRun, LAST_PROPERTY, ProfileName, RunId, RunKind, Runner, Uncounted, UserFailure, moments,
+};
 use std::ops::Range;
 
 /// Returns the subject with its accepted bugs fixed. `None`: it accepts none, or runs real programs.
@@ -40,6 +42,8 @@ pub(super) fn try_all<'a>(
     passed.warnings.extend(judgement.uncounted.iter().map(|(run, why)| warning(run, *why, profile)));
     let (runs, doubt) = (judgement.runs - judgement.failed, judgement.gaps.doubts.first());
     let (run @ RunId { kind, seed, .. }, property) = match (&judgement.failure, doubt) {
+        // The run may have gone past violations that this campaign would stop at.
+        (Some(failure), _) if UserFailure::of(&failure.what).is_some() => (failure.run, Some(LAST_PROPERTY)),
         (Some(failure), _) => (failure.run, failure.property.filter(|_| failure.run.kind != RunKind::Moved)),
         (None, Some((_, seed))) => (RunId::new(RunKind::Moved, *seed), None),
         (None, None) => return (passed, runs),

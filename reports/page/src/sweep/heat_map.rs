@@ -58,7 +58,9 @@ fn cell(sweep: &Sweep, choice: &Choice) -> Html {
 }
 
 fn key(sweep: &Sweep) -> Html {
-    let cost = sweep.failover_curve().map(|_| ". The time is its cost: how long a failover takes after a host dies");
+    let cost = sweep
+        .failover_curve()
+        .map(|_| ". The time is its cost: how long a failover takes after a host dies. Darker is shorter");
     let mut lines = vec![
         html!("<span><i class='sw good'></i>&check; passed: {}{}</span>", sweep.goal(), cost.unwrap_or_default()),
         html!("<span><i class='sw gone'></i>failed, with this harm</span>"),
@@ -70,7 +72,7 @@ fn key(sweep: &Sweep) -> Html {
         lines.push(html!("<span>best: the shortest failover that passes, without a newer sanlock if possible</span>"));
     }
     if sweep.choices.iter().any(|choice| choice.is_good() && choice.needs_newer_sanlock()) {
-        lines.push(html!("<span>* needs a sanlock newer than 3.8.5, whose watchdog is always 60 s</span>"));
+        lines.push(html!("<span>* needs a newer sanlock: 3.8.5 works only with watchdog 60</span>"));
     }
     html!("<p class=key>{}</p>", Html::from_iter(lines))
 }
