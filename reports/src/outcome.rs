@@ -193,7 +193,7 @@ pub fn explanation(judged: &CheckResult) -> String {
     let Some(property) = judged.property.as_ref().filter(|_| judged.unrepeatable.is_none()) else {
         return judged.why.clone();
     };
-    if judged.has_own_failure() {
+    if judged.has_own_failure() || judged.has_failure_of_user() {
         return judged.why.clone();
     }
     let (described, others) = judged.violations.iter().partition::<Vec<_>, _>(|found| found.property == *property);

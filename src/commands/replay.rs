@@ -170,9 +170,10 @@ fn print_replay(
 
 /// Says that a trace cannot be judged, and returns the exit status.
 fn not_judged(head: &Trace, screen: &mut Screen) -> Result<u8, Misuse> {
+    let stated =
+        head.failure_of_user().map_or_else(|| head.verdict.to_string(), |it| shown(&it.to_string()).to_string());
     let text = format!(
-        "Not decided: the trace states \"{}\", and that cannot be judged.\n{}\n",
-        head.verdict,
+        "Not decided: the trace states \"{stated}\", and that cannot be judged.\n{}\n",
         traces::why_not_judged(head).unwrap_or_default()
     );
     screen.with_headline(Severity::Warning).prose(&text).map(|()| 3)

@@ -72,14 +72,17 @@ impl Cluster<'_> {
 /// # Advance time
 impl Cluster<'_> {
     /// Lets the next thing happen, such as the end of one I/O. Returns false if the scenario has ended.
+    #[track_caller]
     pub fn step(&mut self) -> Result<bool, Error> {
         match self.run.driver.step(Instant::NEVER) {
             Err(Halt::Ended) if self.run.driver.run().verdict == Some(Verdict::Holds) => Ok(false),
-            result => result.map_err(|halt| self.error(&halt)),
+            Err(halt) => Err(self.error(&halt)),
+            Ok(_) => Ok(true),
         }
     }
 
     /// Lets this much time pass.
+    #[track_caller]
     pub fn run_for(&mut self, time: Duration) -> Result<(), Error> {
         let end = self.after(time);
         while self.step_until(end)? {}
@@ -92,9 +95,8 @@ impl Cluster<'_> {
         let (end, mut has_time) = (self.after(limit), true);
         while !is_reached(&self.view()) {
             if !has_time {
-                let place = std::panic::Location::caller();
                 return Err(Error::mistake(format_args!(
-                    "{place}: expected the condition of run_until to hold within {limit:?}, found {:?}",
+                    "expected the condition of run_until to hold within {limit:?}, found {:?}",
                     self.view()
                 )));
             }
@@ -104,8 +106,10 @@ impl Cluster<'_> {
     }
 
     /// Runs the rest of the scenario, as `leaselab simulate` does. Its recovery phase also undoes the faults of the test.
+    #[track_caller]
     pub fn run_to_end(&mut self) -> Result<(), Error> {
-        self.run.driver.finish().map_err(|halt| self.error(&halt))
+        let result = self.run.driver.finish();
+        self.checked(result)
     }
 }
 
@@ -114,22 +118,26 @@ impl Cluster<'_> {
 /// These take no time. They do nothing if the host is in that state already, as it may be after a random fault.
 impl Cluster<'_> {
     /// Cuts the power of a host until [`boot`](Cluster::boot). Its leases stay on the disk, and its writes in flight may still land.
+    #[track_caller]
     pub fn crash(&mut self, host: &str) -> Result<(), Error> {
         self.obey(Order::Crash(self.host(host)?))
     }
 
     /// Switches a host on. It can acquire once it [has joined](View::has_joined).
+    #[track_caller]
     pub fn boot(&mut self, host: &str) -> Result<(), Error> {
         self.obey(Order::Boot(self.host(host)?))
     }
 
     /// Lets all I/O of a host hang until [`restore`](Cluster::restore). After eight io_timeouts without a renewal, its sanlock
     /// kills the processes that hold leases.
+    #[track_caller]
     pub fn cut(&mut self, host: &str) -> Result<(), Error> {
         self.obey(Order::Cut(self.host(host)?))
     }
 
     /// Gives a host its storage back. The I/O that has hung goes on.
+    #[track_caller]
     pub fn restore(&mut self, host: &str) -> Result<(), Error> {
         self.obey(Order::Restore(self.host(host)?))
     }
@@ -145,23 +153,27 @@ impl Cluster<'_> {
 impl Cluster<'_> {
     /// Asks for a lease exclusively, and advances time until the reply. If the owner has stopped renewing, sanlock may wait for
     /// minutes before it answers.
+    #[track_caller]
     pub fn acquire(&mut self, host: &str, lease: &str) -> Result<Reply, Error> {
         let request = self.start_acquire(host, lease)?;
         self.wait(request)
     }
 
     /// Gives a lease up, and advances time until the reply.
+    #[track_caller]
     pub fn release(&mut self, host: &str, lease: &str) -> Result<Reply, Error> {
         let request = self.start_release(host, lease)?;
         self.wait(request)
     }
 
     /// Sends an acquire without waiting, so that the requests of several hosts can be in flight together.
+    #[track_caller]
     pub fn start_acquire(&mut self, host: &str, lease: &str) -> Result<Request, Error> {
         self.send(host, lease, Order::Acquire)
     }
 
     /// Sends a release without waiting.
+    #[track_caller]
     pub fn start_release(&mut self, host: &str, lease: &str) -> Result<Request, Error> {
         self.send(host, lease, Order::Release)
     }
@@ -184,35 +196,41 @@ impl Cluster<'_> {
             if let Some(reply) = self.reply(request) {
                 return Ok(reply);
             }
-            self.step_until(Instant::NEVER)
-                .map_err(|error| Error::mistake(format_args!("while waiting for a reply: {error}")))?;
+            self.step_until(Instant::NEVER)?;
         }
     }
 }
 
 impl Cluster<'_> {
+    #[track_caller]
     fn host(&self, name: &str) -> Result<Host, Error> {
-        view::host_named(self.run.driver.run().world.setup(), name).map_err(Error::mistake)
+        known(view::host_named(self.run.driver.run().world.setup(), name))
     }
 
     fn after(&self, time: Duration) -> Instant {
         Instant(self.run.driver.clock().0.saturating_add(u64::try_from(time.as_micros()).unwrap_or(u64::MAX)))
     }
 
+    #[track_caller]
     fn step_until(&mut self, end: Instant) -> Result<bool, Error> {
-        self.run.driver.step(end).map_err(|halt| self.error(&halt))
+        let result = self.run.driver.step(end);
+        self.checked(result)
     }
 
+    #[track_caller]
     fn obey(&mut self, order: Order) -> Result<(), Error> {
-        self.run.driver.obey(order).map_err(|halt| self.error(&halt))
+        let result = self.run.driver.obey(order);
+        self.checked(result)
     }
 
+    #[track_caller]
     fn send(&mut self, host: &str, lease: &str, order: fn(Host, ResourceIx) -> Order) -> Result<Request, Error> {
         let (driver, index) = (&self.run.driver, self.host(host)?);
-        let resource = view::lease_named(driver.run().world.setup(), lease).map_err(Error::mistake)?;
+        let resource = known(view::lease_named(driver.run().world.setup(), lease))?;
         if !driver.run().world.is_up(index) {
             return Err(Error::mistake(format_args!(
-                "expected a host that is up for a request about {lease}, found that {host} is down"
+                "expected a host that is up for a request about {lease}, found that {host} is down. \
+                 Wait until the view says that it has_joined, also when a run begins"
             )));
         }
         if driver.has_open_request(index, resource) {
@@ -224,6 +242,15 @@ impl Cluster<'_> {
         self.obey(order(index, resource)).map(|()| request)
     }
 
+    #[track_caller]
+    fn checked<T>(&self, result: Result<T, Halt>) -> Result<T, Error> {
+        match result {
+            Ok(value) => Ok(value),
+            Err(halt) => Err(self.error(&halt)),
+        }
+    }
+
+    #[track_caller]
     fn error(&self, halt: &Halt) -> Error {
         match (halt, &self.run.driver.run().verdict) {
             (Halt::Refused(why), _) => Error::mistake(format_args!("the scenario does not allow this fault: {why}")),
@@ -237,6 +264,15 @@ impl Cluster<'_> {
                 self.elapsed().as_secs()
             )),
         }
+    }
+}
+
+// Unlike a closure for `map_err`, this keeps the location of the caller.
+#[track_caller]
+fn known<T>(found: Result<T, String>) -> Result<T, Error> {
+    match found {
+        Ok(found) => Ok(found),
+        Err(why) => Err(Error::mistake(why)),
     }
 }
 

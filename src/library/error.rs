@@ -23,8 +23,10 @@ pub(super) struct FailedRun {
 }
 
 impl Error {
+    /// Names the line of the test that has made the call.
+    #[track_caller]
     pub(super) fn mistake(what: impl fmt::Display) -> Error {
-        Error(Kind::Mistake(Misuse::new(what)))
+        Error(Kind::Mistake(Misuse::new(format_args!("{}: {what}", std::panic::Location::caller()))))
     }
 
     pub(super) fn of_misuse(misuse: Misuse) -> Error {

@@ -102,6 +102,19 @@ impl Report {
     }
 
     /// Returns a short run with the same violation as [`Report::trace`], if a simulated run has violated an invariant of yours.
+    /// To keep it as a regression test, write its text to a file, and give that to a gate with the same invariant:
+    ///
+    /// ```
+    /// use leaselab::{Gate, View};
+    ///
+    /// let is_unused = |view: &View| view.owners("R1").is_empty();
+    /// let report = Gate::new(["cluster = { hosts = 2 }"]).invariant("unused", is_unused).quick().run()?;
+    /// std::fs::write("target/leaselab/unused.trace", report.shrunk().unwrap().to_string()).unwrap();
+    ///
+    /// let again = Gate::new(["target/leaselab/unused.trace"]).invariant("unused", is_unused).run()?;
+    /// assert!(!again.is_green());
+    /// # Ok::<(), leaselab::Error>(())
+    /// ```
     pub fn shrunk(&self) -> Option<&Trace> {
         self.shrunk.as_ref()
     }

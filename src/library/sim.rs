@@ -190,13 +190,13 @@ impl Sim {
             text = format!("{OWN_FAILURE}. This is a bug of leaselab: {}\n", shown(&verdict.to_string()));
         }
         let mut shrunk = None;
-        if self.keeps_traces {
+        if self.keeps_traces && trace.actions > 0 {
             trace.scenario = with_invariants(trace.scenario, invariants(scenario));
             let files;
             (shrunk, files) = kept::shrink_and_write(&trace);
             text += &files;
         }
-        text += &format!("Again: {} ({}) with .seed({})", shown(&scenario.name), trace.profile, trace.seed);
+        text += &format!("Again: this test with .seed({})", trace.seed);
         let invariant = match verdict {
             Verdict::Violated(violation) => Some(violation.property.id()),
             _ => verdict.user_failure().and_then(|failure| failure.invariant()),

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 /// What to test. You need not name this type, because each of these converts into it:
 ///
-/// * A string of several lines is the text of a scenario.
+/// * A string of several lines is the text of a scenario. So is one line with ` = `, unless a file has that name.
 /// * Any other string, or a path, means what it means on the command line: the name of a built-in scenario, a file or a
 ///   folder. `cargo test` runs in the folder of your package.
 /// * A [`Scenario`] must be as its text says, because only the text can repeat a failure.
@@ -23,7 +23,8 @@ enum Form {
 
 impl From<&str> for Source {
     fn from(text: &str) -> Source {
-        Source(if text.contains('\n') { Form::Text(text.to_owned()) } else { Form::Word(text.to_owned()) })
+        let is_text = text.contains('\n') || text.contains(" = ") && !Path::new(text).exists();
+        Source(if is_text { Form::Text(text.to_owned()) } else { Form::Word(text.to_owned()) })
     }
 }
 

@@ -141,6 +141,7 @@ fn mistakes_and_endless_waits_are_errors() {
     for (test, expected) in cases {
         let error = failure_of(IDLE, |cluster| join(cluster).and_then(|()| test(cluster)));
         assert!(error.to_string().contains(expected) && error.to_string().ends_with(".seed(0)"), "{error}");
+        assert!(error.to_string().contains(concat!(file!(), ":")), "{error}");
         assert_replays_strictly(error.trace().unwrap());
     }
     assert!(failure_of(IDLE, |_| Ok(())).to_string().contains("run_to_end"));

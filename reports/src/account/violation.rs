@@ -31,13 +31,21 @@ pub(super) fn assertion(case: &Case<'_>, record: &RunRecord, at: Instant, what: 
     let why = shown(what.lines().next().unwrap_or_default()).to_string();
     // Up to four causes, and the assertion as the last step.
     let mut steps = causes(&record.facts, &Focus { at, hosts: &[], subject: None, property: None }, 4);
+    if verdict.user_failure().is_some() {
+        // Nothing says what the user's code is about. The last changes of owner are the best guess.
+        let is_change = |fact: &&Fact| matches!(fact.kind, Kind::Granted | Kind::Released) && fact.at <= at;
+        steps.retain(|step| !is_change(&step));
+        let changes = record.facts.iter().filter(is_change).collect::<Vec<_>>();
+        steps.extend(changes[changes.len().saturating_sub(4)..].iter().map(|fact| (*fact).clone()));
+        steps.sort_by_key(|step| step.at);
+    }
     let (time, engine) = (record.clock.time(at), super::engine(case));
     let (kind, step, headline, lead) = match case.scenario.external {
         _ if verdict.user_failure().is_some() => (
             "Test failed",
             "The user's code ended the run",
             format!("T{}", &why[1..]),
-            vec![format!("That was at {time}, in a run with {engine}.")],
+            vec![format!("That was at {time}.")],
         ),
         _ if verdict.is_own_failure() => (
             "Failure of leaselab",

@@ -73,6 +73,7 @@ impl GateCheck<'_> {
         match judged.seed {
             // No command has the user's invariants.
             _ if judged.has_failure_of_user() && self.retested.is_some() => "this test".to_owned(),
+            _ if self.retested.as_ref().is_some_and(Trace::lacks_code) => "the Rust test that has the code".to_owned(),
             Some(seed) if judged.has_failure_of_user() => {
                 format!("this test with .profile(ProfileName::{profile:?}).seeds({seed}..{})", seed.saturating_add(1))
             }
