@@ -131,6 +131,12 @@ mod mutants {
         for name in "B01a B01b B51d B04a B26a B26c1 B26c2 B26c4 B26e B26f2 B26g B26h B29a B29b B32 Null1".split(' ') {
             assert_fails_an_obligation(name);
         }
+        if is_deep() {
+            // Of all mutants, stateright needs three hosts only for this one.
+            let world = super::WORLD.replace("= 2", "= 3");
+            let (checked, proof) = super::prove("mutant-of-three", &world, " --mutant B51b1");
+            assert!(proof["failed_step"].is_object(), "{}", checked.text);
+        }
         for mutant in Mutant::ALL.iter().filter(|mutant| is_deep() && mutant.is_in_small_worlds()) {
             let folder = folder("prove-searched");
             let world =

@@ -68,9 +68,16 @@ fn large_worlds_of_two_hosts_stay_within_the_views() {
 fn three_hosts_are_proved_and_whole_clusters_stay_within_their_views() {
     let proof = proved(Setup::contenders(3, Profile::HARDENED), 10_000_000);
     worlds::compare(&proof, TORN, Some(1));
-    for plan in [BallotPlan { crashes: Some(1), ..ONCE }, TWICE, BallotPlan { late_writes: Some(1), ..ONCE }] {
+    for plan in [BallotPlan { crashes: Some(1), ..ONCE }, TWICE] {
         worlds::compare(&proof, plan, None);
     }
+}
+
+#[test]
+#[ignore = "takes half an hour and several GB; .ci/run --long runs it"]
+fn three_hosts_with_a_late_write_stay_within_the_views() {
+    let proof = proved(Setup::contenders(3, Profile::HARDENED), 0);
+    worlds::compare(&proof, BallotPlan { late_writes: Some(1), ..ONCE }, None);
 }
 
 #[test]

@@ -5,6 +5,7 @@ use crate::checker::ballots::host::{BallotHost, Effects, NOON, Position};
 use crate::checker::ballots::proof::BallotProof;
 use crate::checker::ballots::proof::bystanders::Renewals;
 use crate::checker::ballots::proof::observer::{Observer, Sighting};
+use crate::checker::ballots::sizes::STRIDES;
 use crate::checker::ballots::turns::Turn;
 use crate::checker::ballots::{BLOCKS, Ballots, LEADER, NO_PART, PARTS, REFEREE, Row, Scratch};
 use crate::checker::intern::{ById, Memo, content_hash};
@@ -76,6 +77,7 @@ pub(super) fn compare(proof: &BallotProof, plan: BallotPlan, interruptions: Opti
     let (seen, merged, carry, renewed, ids) = (Table::new(), Table::new(), Memo::new(), ById::new(), Memo::new());
     let is_new = |table: &Table<()>, fingerprint| table.insert_or(fingerprint, || (), |_| ()).is_none();
     let (scratch, other) = (&mut Scratch::new(), &mut Scratch::new());
+    let mut too_high = 0;
     while let Some((parts, turn, observer, blocks)) = left.pop_front() {
         raw.each_step(
             &at_turn(raw.as_it_is(parts), turn),
@@ -102,6 +104,11 @@ pub(super) fn compare(proof: &BallotProof, plan: BallotPlan, interruptions: Opti
                 let (hosts, step) = (hosts.collect::<Vec<_>>(), (action.host, effects));
                 let checked = observer.check((&proof.locals, &proof.views), &hosts, &blocks, step, &id_of);
                 assert_eq!(checked, Ok(()), "{action:?} leads to\n{}", raw.describe_state(&raw.as_it_is(*after)));
+                // True ballot numbers can outgrow the checker's sets, which have room only for canonical ones.
+                if blocks.iter().any(|block| block.mbal.0 / raw.context.stride + 4 >= STRIDES) {
+                    too_high += 1;
+                    return;
+                }
                 let shift = if blocks.iter().any(|block| block.mbal != Mbal(0)) { raw.context.stride } else { 0 };
                 let copy: [u32; PARTS] = std::array::from_fn(|place| match after[place] {
                     NO_PART => NO_PART,
@@ -115,7 +122,8 @@ pub(super) fn compare(proof: &BallotProof, plan: BallotPlan, interruptions: Opti
             },
         );
     }
-    println!("{} states, {} after merging: {plan:?}", seen.len(), merged.len());
+    println!("{} states, {} after merging, {too_high} not expanded: {plan:?}", seen.len(), merged.len());
+    assert!(100 * too_high < merged.len());
     // Too eager a merge would leave states out. It would do so in the small worlds, too.
     if merged.len() < 3_000_000 {
         let own = explore(&world, &Options::default(), &|_| (), &AtomicBool::new(false)).unique;
