@@ -102,6 +102,8 @@ impl Report {
     }
 
     /// Returns a short run with the same violation as [`Report::trace`], if a simulated run has violated an invariant of yours.
+    /// Its timing stays within the fault model, but may lie outside the scenario's ranges.
+    ///
     /// To keep it as a regression test, write its text to a file, and give that to a gate with the same invariant:
     ///
     /// ```

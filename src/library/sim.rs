@@ -49,7 +49,8 @@ use std::ops::Range;
 /// ```
 ///
 /// A scenario has three hosts `A`, `B` and `C`, one lease `R1` and no faults unless it says otherwise. Its table `[faults]` takes
-/// lines such as `latency = "1ms..200ms"` and `power-loss = { every = "120s" }`. `leaselab list faults` prints all of them.
+/// lines such as `latency = "1ms..200ms"` and `power-loss = { every = "120s" }`. `leaselab list faults` prints all of them, and
+/// `leaselab list --markdown scenario-format` all keys. The default [profile](Sim::profile) is `hardened`, which no real cluster runs.
 #[derive(Clone, Debug)]
 #[must_use = "a simulation tests nothing until you call `run`"]
 #[non_exhaustive]
@@ -149,9 +150,11 @@ impl Sim {
                     (Some(verdict), _) => verdict,
                     (None, Err(panic)) => failed(panic.to_string()),
                     (None, Ok(Err(error))) => failed(format!("failed: {error}")),
-                    (None, Ok(Ok(()))) if run.driver.run().actions == 0 => failed(
-                        "returned before anything had happened. To run the whole scenario, call run_to_end".to_owned(),
-                    ),
+                    (None, Ok(Ok(())))
+                        if run.driver.clock() == model::Instant::START && run.driver.run().actions == 0 =>
+                    {
+                        failed("returned without advancing time. To run the whole scenario, call run_to_end".to_owned())
+                    }
                     (None, Ok(Ok(()))) => return None,
                 };
                 Some((run.trace(&verdict), verdict))
@@ -171,6 +174,11 @@ impl Sim {
             return Err(Misuse::new(mistake));
         }
         let given = Given::of(std::slice::from_ref(&self.source))?;
+        if let Some(file) = given.words.iter().find(|word| crate::traces::is_trace(word.as_ref())) {
+            return Err(Misuse::new(format_args!(
+                "{file}: expected a scenario, found a trace. To test a trace, give it to Gate"
+            )));
+        }
         let scenarios =
             if given.words.is_empty() { given.in_memory } else { selection::read(&given.words, Kind::Any)? };
         let [scenario] = <[Scenario; 1]>::try_from(scenarios)

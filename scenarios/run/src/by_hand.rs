@@ -34,10 +34,12 @@ pub enum Order {
 #[non_exhaustive]
 pub enum Reply {
     /// The host owns the lease, in this version. Each new owner gets a higher one, so it can serve as a fencing token.
+    /// A contended ballot may skip a number.
     Granted(u64),
     /// The host has given the lease up.
     Released,
-    /// sanlock has refused. If the owner is alive, the reason is [`Refusal::AcquireIdLive`].
+    /// sanlock has refused. If the owner is alive, the reason is [`Refusal::AcquireIdLive`]. If the host has not joined, it
+    /// is [`Refusal::LockspaceFailing`].
     Refused(Refusal),
     /// No answer will come, because the host, its sanlock or the process has died meanwhile.
     Lost,
