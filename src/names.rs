@@ -243,7 +243,10 @@ fn of_fault(fault: Fault) -> Name {
     let model =
         if fault.beyond() { "beyond the fault model, and needs `beyond = true`" } else { "within the fault model" };
     let (name, words) = (fault.id(), fault.words());
-    Name::new(Kind::Fault, name, format!("{words} This is {model}. In a scenario, [faults.{name}] enables it; {rate}."))
+    let meaning = format!("{words} This is {model}. In a scenario, [faults.{name}] enables it; {rate}.");
+    let synonyms =
+        if fault == Fault::PowerLoss { vec!["crash".to_owned(), "host crash".to_owned()] } else { Vec::new() };
+    Name { synonyms, ..Name::new(Kind::Fault, name, meaning) }
 }
 
 fn of_behaviour(point: WeakPoint) -> Name {

@@ -71,3 +71,17 @@ fn explain_knows_each_kind_of_name() {
     let rule = &json("explain i-wd --json")["explanations"][0];
     assert_eq!([&rule["name"], &rule["id"]], ["I-WD", "property-I-WD"]);
 }
+
+#[test]
+fn explain_knows_the_terms_of_the_field() {
+    for (word, meaning) in [
+        ("crash", "[faults.power-loss]"),
+        ("counterexample", "to a violation"),
+        ("interleaving", "model checking"),
+        ("exemption", "a check skips"),
+        ("one_in", "depends on the fault"),
+    ] {
+        let text = crate::support::run(crate::support::root(), &format!("explain {word}"), 0);
+        crate::support::assert_has(&text, &[meaning]);
+    }
+}

@@ -381,10 +381,10 @@ pub static SECTIONS: &[Section] = sections! {
     "fault" in [FAULT] {
         /// For a timed fault, the mean time between two occurrences in the cluster. It must not be zero.
         "every": Duration, Is("\"60s..600s\""), setting(RUNS);
-        /// For any other fault, the number of I/Os or occasions per fault. A smaller number means more faults.
-        "one_in": NumberOrRange(1, OPEN), Follows("see each group below", "\"20..400\""), setting(RUNS);
-        /// The duration of the fault. Each fault below says what takes so long.
-        "lasts": Duration, Means("see each fault below"), setting(RUNS);
+        /// For a fault that has no `every`, the number of I/Os or other occasions per fault. A smaller number means more faults.
+        "one_in": NumberOrRange(1, OPEN), Follows("depends on the fault", "\"20..400\""), setting(RUNS);
+        /// The duration of the fault. Each fault says what takes so long.
+        "lasts": Duration, Means("depends on the fault"), setting(RUNS);
         /// The hosts to which the fault may happen. `ghost-lands` ignores this key.
         "hosts": List("labels of hosts"), Means("all hosts"), setting(RUNS).needs(Need::ChoiceOfHost);
         /// For `late-write`: when the write lands. The last two words need `beyond = true`.
