@@ -3,7 +3,7 @@
 use crate::markdown::{code, heading, row, with_code};
 use explain::settings::ALL;
 
-/// Returns the table of `docs/guides/choose-timeouts.md`.
+/// Returns the table of `docs/reference/settings.md`.
 pub fn document() -> String {
     let mut table = heading(&[
         "setting ",

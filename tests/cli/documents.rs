@@ -11,7 +11,7 @@ const GENERATED: [(&str, &[&str]); 12] = [
     ("concepts/weak-points.md", &["advice"]),
     ("findings/evidence.md", &["findings", "confirmed"]),
     ("findings/lvm.md", &["two-writers"]),
-    ("guides/choose-timeouts.md", &["settings"]),
+    ("reference/settings.md", &["settings"]),
     ("reference/behaviours.md", &["behaviours"]),
     ("reference/lvm-procedures.md", &["procedures"]),
     ("reference/catalogue.md", &["vms", "scenarios", "bugs", "capabilities"]),
