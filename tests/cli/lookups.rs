@@ -56,7 +56,7 @@ fn explain_knows_each_kind_of_name() {
         ("two owners", "I-EX (rule): "),
         ("mine (hardened), seed 3: I-STATUS is violated, as expected", "I-STATUS (rule): "),
         ("own_vote", "own_vote (weak point): sanlock 3.8.5 forgets its vote"),
-        ("ballot", "ballot (term): The vote on disk"),
+        ("ballot", "ballot (term): One round of Disk Paxos"),
         ("What are witnesses?", "witness (term): "),
         ("late_write", "late-write (fault): A write lands"),
         ("vm-host-shut-down", "vm-host-shut-down (scenario): "),

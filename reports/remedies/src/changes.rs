@@ -101,7 +101,7 @@ impl Proposal {
         let timeouts = tune::scripted::setting(scenario);
         if sets_timeout
             && head.profile == scenarios::ProfileName::Sanlock51
-            && 3.0 * timeouts.io_timeout >= timeouts.watchdog
+            && (scenario.lvm.is_empty() || 3.0 * timeouts.io_timeout >= timeouts.watchdog)
         {
             text += " With sanlock 5.1.1, use no lease on a host that has just joined until `sanlock client host_status` \
                      lists it on all hosts.";

@@ -279,7 +279,7 @@ mod tests {
                 }
                 1 => {
                     let expected = sorted.iter().enumerate().filter_map(|(who, due)| due.map(|due| (due, who))).min();
-                    let peeked = (which % 2 == 0).then(|| queue.peek());
+                    let peeked = (which < 25).then(|| queue.peek());
                     let popped = queue.pop().map(|(at, _, number)| (at, number));
                     assert!(peeked.is_none_or(|peeked| peeked == popped));
                     assert_eq!(popped, expected.map(|((at, _), who)| (at, who)));

@@ -60,7 +60,7 @@ fn cell(sweep: &Sweep, choice: &Choice) -> Html {
 fn key(sweep: &Sweep) -> Html {
     let cost = sweep
         .failover_curve()
-        .map(|_| ". The time is its cost: how long a failover takes after a host dies. Darker is shorter");
+        .map(|_| ". The time is its cost: how long a failover takes after a host dies. A stronger colour is shorter");
     let mut lines = vec![
         html!("<span><i class='sw good'></i>&check; passed: {}{}</span>", sweep.goal(), cost.unwrap_or_default()),
         html!("<span><i class='sw gone'></i>failed, with this harm</span>"),
