@@ -176,7 +176,7 @@ const CLUSTER: &str = "ROOT/tests/data/sweep";
 #[test]
 fn several_files_give_a_window_whose_edges_the_gate_confirms() {
     let folder = folder("sweep-window");
-    let (values, seeds) = width(("10,13,22", "--seeds 1"), ("11,12,17,18", ""));
+    let (values, seeds) = width(("10,13,22", "--seeds 1"), ("11,12,17,18,19", ""));
     let text =
         run(&folder, &format!("what-if {CLUSTER} --sweep io_timeout={values} {seeds} --json s.json --csv s.csv"), 0);
     assert_has(&text, &["no failure in either file", "array sets the lower limit", "host-dies sets the upper limit"]);

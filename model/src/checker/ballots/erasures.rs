@@ -91,10 +91,12 @@ mod tests {
     #[test]
     fn an_erased_value_that_the_engine_uses_is_noticed() {
         let compare = |profile, plan, erase_more: fn(&mut ResourceContext)| {
-            let mut world = Ballots::new(Setup::contenders(2, profile).into(), plan).unwrap();
-            assert_eq!(world.compare_with_twin(200_000), Ok(()));
+            // A space remembers its steps, so the one that erases more must be new.
+            let [sound, mut world] =
+                [(); 2].map(|()| Ballots::new(Setup::contenders(2, profile).into(), plan).unwrap());
+            assert_eq!(sound.compare_with_twin(200_000), Ok(()));
             erase_more(&mut world.context);
-            assert!(world.compare_with_twin(200_000).is_err());
+            assert!(world.compare_with_twin(200_000).is_err(), "{plan:?}");
         };
         compare(Profile::HARDENED, BallotPlan { errors: None, ..BallotPlan::CALM }, |it| it.reads_fail = false);
         compare(Profile::HARDENED, BallotPlan { late_writes: None, ..BallotPlan::CALM }, |it| it.writes_fail = false);
