@@ -49,7 +49,7 @@ pub struct SweptFile {
 }
 
 impl SweptFile {
-    /// `comparison` has a column for each good point, because nobody will choose another value.
+    /// `comparison` has a column for each good point, because only those values are candidates.
     pub fn new(scenario: &Scenario, comparison: &Comparison) -> SweptFile {
         let one_moment = moments::why_only_one(scenario).map(|why| format!("Only one moment was tried: {why}."));
         let warnings = comparison.warnings.iter().cloned().chain(one_moment).chain(comparison.cautions());

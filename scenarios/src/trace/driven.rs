@@ -20,8 +20,8 @@ pub struct DrivenRun<'a> {
 
 /// Begins the run of a case, and passes it to `test`.
 pub fn drive<R>(case: &Case<'_>, test: impl FnOnce(DrivenRun<'_>) -> R) -> R {
-    let mut nobody = ();
-    let mut recorder = Recorder::new(&case.setup, Detail::Binding, &mut nobody);
+    let mut no_sink = ();
+    let mut recorder = Recorder::new(&case.setup, Detail::Binding, &mut no_sink);
     let lines = recorder.lines();
     test(DrivenRun { driver: Driver::new(Simulation::new(case, &mut recorder)), case, lines })
 }

@@ -281,7 +281,7 @@ pub const SOFT_LATE_WRITES: &str = "With NFS 3 and `soft`, a write that has fail
 
 /// The price of NFS 3, as measured on emulated hosts.
 pub const NFS_3_LATE_WRITES: &str = "With NFS 3, the last write of a killed VM can land when the outage ends, also with \
-    `soft`. So if that VM runs elsewhere by then, power its old host off before you repair the path.";
+    `soft`. So if that VM runs elsewhere by then, power its old host off before you repair the path. That does not stop a write that the server or the network already holds.";
 
 /// The version of NFS.
 pub static NFS_VERSION: Setting = Setting {

@@ -80,7 +80,7 @@ impl Proposals<'_> {
         }
     }
 
-    /// Whether oVirt manages the VMs. With plain libvirt, the manager only stands for whoever restarts them.
+    /// Whether oVirt manages the VMs. With plain libvirt, the simulated manager represents the operator who restarts them.
     fn has_ovirt(&self) -> bool {
         !self.scenario.vms.is_empty() && self.scenario.site().is_none_or(|site| site.product != Product::Libvirt)
     }

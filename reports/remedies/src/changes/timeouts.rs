@@ -17,7 +17,7 @@ const WATCHDOG: u64 = 60;
 /// Without a known outage or latency, the io_timeouts between these are tried.
 const IO_TIMEOUT_MIN: u64 = 5;
 const IO_TIMEOUT_MAX: u64 = 29;
-/// Nobody chooses timeouts for a longer outage, in seconds.
+/// The longest outage for which a timeout is proposed, in seconds.
 const OUTAGE_MAX: u64 = 300;
 
 const NEW_IO_TIMEOUT: &str = "`leaselab tune` says how to change the io_timeout safely.";
