@@ -193,3 +193,17 @@ fn a_lease_is_advised_only_with_a_wait_that_ends_in_time() {
         );
     }
 }
+
+#[test]
+fn a_lease_on_sanlock_5_1_is_advised_with_the_wait_after_a_join() {
+    let folder = folder("advice-lease-and-join");
+    for (profile, has_bug) in [("sanlock_5_1", true), ("sanlock_3_8_5", false)] {
+        let text = format!(
+            "run = {{ profile = '{profile}', duration = '12min' }}\nvm = [{{ name = 'db' }}]\n\
+             event = [{{ at = '6min', host = 'A', do = 'power-loss' }}]\nexpect.max_downtime = '5min'\n"
+        );
+        std::fs::write(folder.join("my.toml"), text).unwrap();
+        let text = unwrapped(&run(&folder, "simulate my.toml --seed 0", 1));
+        assert!(text.contains("--set lease=true") && text.contains("has just joined") == has_bug, "{text}");
+    }
+}

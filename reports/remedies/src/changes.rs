@@ -99,7 +99,7 @@ impl Proposal {
         }
         let scenario = experiment.scenario();
         let timeouts = tune::scripted::setting(scenario);
-        if sets_timeout
+        if (sets_timeout || *key == Key::Lease)
             && head.profile == scenarios::ProfileName::Sanlock51
             && (scenario.lvm.is_empty() || 3.0 * timeouts.io_timeout >= timeouts.watchdog)
         {
