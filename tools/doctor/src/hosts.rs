@@ -7,7 +7,7 @@ use crate::logs::Detail;
 use crate::settings::report::Report;
 use crate::settings::{Configuration, NoSettings, effect};
 pub use crate::status::Process;
-use crate::status::file::{Context, File, own_name};
+use crate::status::file::{Context, File, own_name, volume_names};
 use crate::{logs, peers};
 use images::disk::Disk;
 use inputs::status::{Outputs, Seen, Status};
@@ -273,7 +273,8 @@ impl Hosts {
 
     /// Describes for people what the outputs say.
     pub fn lines(&self) -> String {
-        self.files.iter().map(File::lines).collect()
+        let volumes = volume_names(&self.files);
+        self.files.iter().map(|file| file.lines(&volumes)).collect()
     }
 
     /// States for each configuration which files were read, and for which settings no output shows the value in effect.
@@ -334,7 +335,12 @@ impl Hosts {
         let with_groups = self.files.iter().filter(|file| !file.outputs.lvm.locks.groups.is_empty()).count();
         let configured = self.configurations.iter().map(|configuration| configuration.peer.clone()).collect::<Vec<_>>();
         let watchdogs = configured.iter().filter_map(|peer| peer.watchdog).collect();
-        let context = Context { statuses, watchdogs, has_several_hosts: daemons.max(nameless).max(with_groups) > 1 };
+        let context = Context {
+            statuses,
+            watchdogs,
+            volumes: volume_names(&self.files),
+            has_several_hosts: daemons.max(nameless).max(with_groups) > 1,
+        };
 
         let mut found = self.files.iter().flat_map(|file| file.findings(&context)).collect::<Vec<_>>();
         // A daemon may not have read its configuration yet, so each kind of input is compared with its own.

@@ -18,6 +18,7 @@ pub(crate) struct Context<'a> {
     pub(crate) statuses: Vec<&'a Status>,
     /// The timeouts of the watchdog in all configurations, in seconds.
     pub(crate) watchdogs: Vec<u64>,
+    pub(crate) volumes: lvm::VolumeNames<'a>,
     /// Whether the files may be of several hosts, so that each finding must name its own.
     pub(crate) has_several_hosts: bool,
 }
@@ -53,14 +54,22 @@ impl File {
     }
 
     /// Describes the outputs for people, below the name of the file.
-    pub(crate) fn lines(&self) -> String {
+    pub(crate) fn lines(&self, volumes: &lvm::VolumeNames<'_>) -> String {
         let Outputs { statuses, seen, hosted, running, defined, .. } = &self.outputs;
         let mut lines = statuses.iter().flat_map(leases::lines).collect::<Vec<_>>();
         let renewing = seen.iter().filter(|host| host.state == Some(HostState::Live));
         lines.extend(renewing.map(|host| format!("{} is alive", names::host(host))));
         let listed = seen.iter().filter(|host| lacks_times(host));
         lines.extend(listed.map(|host| format!("{} is in use", names::host(host))));
-        lines.extend(self.outputs.lvm.locks.groups.iter().flat_map(lvm::lines).chain(hosted::lines(hosted)));
+        lines.extend(
+            self.outputs
+                .lvm
+                .locks
+                .groups
+                .iter()
+                .flat_map(|group| lvm::lines(group, volumes))
+                .chain(hosted::lines(hosted)),
+        );
         lines.extend(running.iter().map(|name| format!("VM {} runs", shown(name))));
         let with_lease = defined.iter().filter(|(_, has_lease)| **has_lease);
         lines.extend(with_lease.map(|(name, _)| format!("VM {} has a <lease>", shown(name))));
@@ -109,7 +118,9 @@ impl File {
         }
         found.extend(self.check_hosts(context));
         found.extend(self.check_machines(context));
-        found.extend(outputs.lvm.locks.groups.iter().flat_map(|group| lvm::check(&on(&self.name), group)));
+        found.extend(
+            outputs.lvm.locks.groups.iter().flat_map(|group| lvm::check(&on(&self.name), group, &context.volumes)),
+        );
         found.extend(lvm::given_up(&on(&self.name), &outputs.lvm.locks));
         if !outputs.hosted.agents.is_empty() || outputs.hosted.global_maintenance {
             found.extend(hosted::check(&outputs.hosted));
@@ -250,6 +261,11 @@ impl File {
             ..Peer::default()
         }
     }
+}
+
+pub(crate) fn volume_names(files: &[File]) -> lvm::VolumeNames<'_> {
+    let listed = files.iter().flat_map(|file| &file.outputs.lvm.volumes);
+    listed.map(|(uuid, volume)| (uuid.as_str(), volume.name.as_str())).collect()
 }
 
 /// Whether a host id is in use, but nothing shows whether its host renews.

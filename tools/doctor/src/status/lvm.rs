@@ -5,15 +5,22 @@ use crate::findings::Finding;
 use explain::procedures::{REMOVE_AND_DROP, REPEAT_FENCING};
 use inputs::status::lvm::{Fencing, Group, Lock, Locks, Mode, Process, Subject};
 use lease_core::printable::shown;
+use std::collections::BTreeMap;
+
+/// What `lvs` calls each logical volume, by UUID.
+pub(crate) type VolumeNames<'a> = BTreeMap<&'a str, &'a str>;
 
 fn name(group: &Group) -> String {
     if group.name.is_empty() { "the volume group".to_owned() } else { format!("volume group {}", shown(&group.name)) }
 }
 
-fn label(group: &Group, lock: &Lock) -> String {
+fn label(group: &Group, lock: &Lock, volumes: &VolumeNames<'_>) -> String {
     match &lock.subject {
         Subject::Global => format!("the global lock (in {})", name(group)),
-        Subject::Volume(uuid) => format!("the lock of logical volume {} in {}", shown(uuid), name(group)),
+        Subject::Volume(uuid) => {
+            let volume = volumes.get(uuid.as_str()).map_or(uuid.clone(), |name| format!("{name} ({uuid})"));
+            format!("the lock of logical volume {} in {}", shown(&volume), name(group))
+        }
         _ => format!("the lock of {}", name(group)),
     }
 }
@@ -38,9 +45,9 @@ fn describe(lock: &Lock) -> String {
 }
 
 /// Returns a line for the group, and one for each of its locks and operations.
-pub(super) fn lines(group: &Group) -> Vec<String> {
+pub(super) fn lines(group: &Group, volumes: &VolumeNames<'_>) -> Vec<String> {
     let locks = group.locks.iter().filter(|lock| !lock.is_waiting);
-    let locks = locks.map(|lock| format!("{} {}", label(group, lock), describe(lock)));
+    let locks = locks.map(|lock| format!("{} {}", label(group, lock, volumes), describe(lock)));
     let operations = group.operations.iter().map(|(operation, process)| {
         format!("{} waits for the operation \"{}\" in {}", command(process.as_ref()), shown(operation), name(group))
     });
@@ -60,7 +67,7 @@ pub(super) fn given_up(on: &str, locks: &Locks) -> Vec<Finding> {
 
 /// Reports locks that no command will release, commands that wait, and hosts that are being fenced. `on` follows the
 /// name of anything on this host.
-pub(super) fn check(on: &str, group: &Group) -> Vec<Finding> {
+pub(super) fn check(on: &str, group: &Group, volumes: &VolumeNames<'_>) -> Vec<Finding> {
     let mut found = Vec::new();
     let held = || group.locks.iter().filter(|lock| !lock.is_waiting && lock.mode != Mode::Unlocked);
     let waiting = || group.locks.iter().filter(|lock| lock.is_waiting);
@@ -72,7 +79,9 @@ pub(super) fn check(on: &str, group: &Group) -> Vec<Finding> {
         let what = format!("it {}{}", describe(lock), waiters.collect::<String>());
         let advice =
             "if it stays so, it blocks LVM's commands on all hosts. `lvmlockctl --dump` shows which command took it";
-        found.push(Finding::wrong("lock-without-process", format!("{}{on}", label(group, lock)), what).advise(advice));
+        found.push(
+            Finding::wrong("lock-without-process", format!("{}{on}", label(group, lock, volumes)), what).advise(advice),
+        );
     }
     for waiter in waiting() {
         let conflicts =
@@ -90,7 +99,8 @@ pub(super) fn check(on: &str, group: &Group) -> Vec<Finding> {
             ),
         };
         let what = format!("{} waits for it: {why}", command(waiter.process.as_ref()));
-        found.push(Finding::open("lock-awaited", format!("{}{on}", label(group, waiter)), what).advise(advice));
+        found
+            .push(Finding::open("lock-awaited", format!("{}{on}", label(group, waiter, volumes)), what).advise(advice));
     }
     for (id, fencing) in &group.fenced {
         let place = format!("host id {id} of {}{on}", name(group));
