@@ -34,7 +34,7 @@ fn median_failover(io_timeout: u32) -> Result<f64, BadScenario> {
 
 fn main() -> Result<(), BadScenario> {
     for io_timeout in [5, 10, 20] {
-        println!("io_timeout {io_timeout:>2}: the next owner comes after {:.0} s", median_failover(io_timeout)?);
+        println!("io_timeout {io_timeout:>2}: the next owner takes over after {:.0} s", median_failover(io_timeout)?);
     }
     Ok(())
 }

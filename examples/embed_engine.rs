@@ -3,7 +3,7 @@
 //! `cargo run --example embed_engine`
 //!
 //! The engine does no I/O and has no clock. The embedder passes in requests, completed I/Os and the time, and carries
-//! out the outputs. Here the disk answers at once, and time jumps to the next wake-up.
+//! out the outputs. Here each I/O completes at once, and time jumps to the next wake-up.
 
 use lease_core::api::{
     Answer, ClientId, DiskId, Input, IoResult, Output, Outputs, Place, PreviousRun, ReadData, Request, RequestId, Task,

@@ -1,6 +1,6 @@
 //! A failover agent that writes to an external store while it owns a lease.
 //!
-//! The lease never has two owners, but a write can still be on its way when the next owner begins. The store is safe only if
+//! The lease never has two owners, but a write can still be in flight when the next owner begins. The store is safe only if
 //! it refuses such writes. The version of the lease serves as the *fencing token* for that.
 //!
 //! `cargo run --example fenced_agent` prints the failure without the token.

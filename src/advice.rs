@@ -38,8 +38,9 @@ pub(crate) fn warning(scenario: &Scenario, io_timeout: u32) -> Option<String> {
 /// Returns the warning for a scenario in which a host serves a storage. `None`: no host does.
 pub(crate) fn of_servers(scenario: &Scenario) -> Option<String> {
     let has_server = (0..scenario.storages.len()).any(|storage| scenario.server(storage).is_some());
-    has_server
-        .then(|| format!("A storage is gone while the host that serves it is. {}", explain::settings::SERVED_BY_HOST))
+    has_server.then(|| {
+        format!("Storage is unavailable while the host that serves it is down. {}", explain::settings::SERVED_BY_HOST)
+    })
 }
 
 /// Appends the [`warning`] to a text about the advice, if that needs one.
@@ -62,7 +63,7 @@ fn explanation(advice: &Advice, scenario: &Scenario, watchdog: f64) -> String {
     let is_nfs_site = scenario.site().is_some_and(|site| site.storage == Transport::Nfs);
     let mut waits = Vec::new();
     if is_nfs_site || mounts > 0 {
-        waits.push(format!("A soft mount of NFS then needs `{}`", edits::options(tune::wait::fitting_mount(&new))));
+        waits.push(format!("A soft NFS mount then needs `{}`", edits::options(tune::wait::fitting_mount(&new))));
     }
     if waits.is_empty() || (1..scenario.storages.len()).contains(&mounts) {
         waits.push(format!(
@@ -85,7 +86,7 @@ pub(crate) fn remedies(scenario: &Scenario, profile: ProfileName) -> Vec<Remedy>
     let (replays, Advice { current, io_timeout, .. }) = (Replays { scenario, profile }, &advice);
     let (without, with) = (replays.like_it(*current), replays.like_it(*io_timeout));
     let text = format!(
-        "{text} These logs alone do not show how often that pays. Change it only while no host uses the leases."
+        "{text} These logs alone do not show how often that would help. Change it only while no host uses the leases."
     );
     let recommended = Remedy {
         title: format!("An io_timeout of {io_timeout} s instead of {current} s"),
@@ -144,13 +145,13 @@ impl Replays<'_> {
         }
         let with = self.like_it(shorter);
         let but = match with.found {
-            0 => "But the logs allow a longer outage than this replay has.",
+            0 => "But the logs are also consistent with a longer outage than the replayed one.",
             _ => "But an outage like it can begin just before a renewal is due.",
         };
         Some(Remedy {
             title: format!("Not recommended: {shorter} s, which was enough only at this moment"),
             text: format!(
-                "No replay of this outage, at its logged time after a renewal, loses the leases with it. {but}"
+                "With it, no replay loses the leases if the outage begins at its logged time after a renewal. {but}"
             ),
             proof: (with.found > 0).then_some(Proof { counted: COUNTED, without, with }),
             procedures: Vec::new(),

@@ -66,7 +66,7 @@ impl Answers<'_> {
         let Finished { subject, judged, run, .. } = &*finished;
         let mut engine = self.engine_lines(*subject, judged);
         if !decides && judged.standing == Expectation::Unexpected {
-            engine += "The file names no profile, so this failure does not count for the exit status.\n";
+            engine += "The file names no profile, so this failure does not affect the exit status.\n";
         }
         let mut searched = None;
         if let Some(described) = run {

@@ -38,7 +38,7 @@ pub(crate) struct ResultFiles {
 /// `--force`, in all verbs that write files.
 #[derive(Args, Clone, Copy, Debug)]
 pub(crate) struct Force {
-    /// Let an output replace a file that has something else in it
+    /// Overwrite an output file even if it contains unrelated data
     #[arg(long = "force", id = "force")]
     pub(crate) is_given: bool,
 }
@@ -46,7 +46,7 @@ pub(crate) struct Force {
 /// How much is printed.
 #[derive(Args, Clone, Copy, Debug)]
 pub(crate) struct Detail {
-    /// After the answer, print the details: events down to single writes, tables and counts
+    /// Also print the details: tables, counts, and events down to single writes
     #[arg(short, long)]
     pub(crate) verbose: bool,
 }
@@ -225,7 +225,7 @@ pub(crate) fn check_root_causes_arguments(profile: ProfileName, trace: Option<&P
     }
     match trace.filter(|folder| !folder.is_dir()) {
         Some(other) => {
-            Err(Misuse::new(format_args!("--trace {}: expected a folder with --root-causes", other.display())))
+            Err(Misuse::new(format_args!("--trace {}: expected a directory with --root-causes", other.display())))
         }
         None => Ok(trace),
     }

@@ -7,10 +7,10 @@ use scenarios::{Behaviours, ProfileName, Scenario, UnknownBehaviour};
 
 #[derive(Args, Debug)]
 pub(crate) struct BehaviourOptions {
-    /// Give sanlock_3_8_5 a safe behaviour of hardened (leaselab list behaviours)
+    /// Enable one of leaselab's fixes in sanlock_3_8_5 (leaselab list behaviours)
     #[arg(long, value_name = "BEHAVIOUR", value_parser = behaviour, conflicts_with_all = ["sanlock", "root_causes"])]
     with: Vec<String>,
-    /// Take a safe behaviour away from hardened, which then acts as sanlock 3.8.5 in this point
+    /// Disable one fix in hardened, which restores that behaviour of sanlock 3.8.5
     #[arg(long, value_name = "BEHAVIOUR", value_parser = behaviour, conflicts_with_all = ["sanlock", "root_causes"])]
     without: Vec<String>,
 }

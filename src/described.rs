@@ -17,6 +17,7 @@ use reports::account::{Account, Observer};
 use reports::outcome;
 use reports::results::CheckResult;
 use reports::story::Story;
+use reports::verdict::has_user_failure;
 use scenarios::{Case, Fired, Outcome, ProfileName, Rerun, RunRequest, Scenario, Trace};
 
 /// Receives the events of a run for both descriptions.
@@ -91,7 +92,7 @@ pub(crate) fn violating_case<'a>(
 /// Returns the property that a run must want, so that it goes on past earlier violations to the failure in a result.
 /// `None`: there are no earlier ones. Only the search for a split brain finds a failed assertion after them unasked.
 pub(crate) fn wanted_past_others(judged: &CheckResult) -> Option<Property> {
-    let for_assertion = if judged.has_failure_of_user() { scenarios::LAST_PROPERTY } else { Property::Exclusion };
+    let for_assertion = if has_user_failure(judged) { scenarios::LAST_PROPERTY } else { Property::Exclusion };
     judged.past_others().map(|id| Property::from_id(id).unwrap_or(for_assertion))
 }
 

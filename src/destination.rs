@@ -1,6 +1,8 @@
 //! Writes the files of a command. Each is either complete or does not exist, and replaces only an earlier output of its
 //! kind.
 //!
+//! No other module decides whether an output may replace a file.
+//!
 //! The file `-` is standard output. It then contains nothing else: the text for people goes to standard error.
 
 mod content;
@@ -72,7 +74,7 @@ pub(crate) fn make_folder(path: &Path) -> Result<(), Misuse> {
         return Ok(());
     }
     take(path)?;
-    let failed = |error| Misuse::new(format_args!("{}: cannot make this folder: {}", path.display(), plain(&error)));
+    let failed = |error| Misuse::new(format_args!("{}: cannot make this directory: {}", path.display(), plain(&error)));
     std::fs::create_dir_all(path).map_err(failed)
 }
 
@@ -99,13 +101,16 @@ impl Destination {
             };
         }
         if path.is_dir() {
-            return Err(Misuse::new(format_args!("{}: expected a file to write to, found a folder", path.display())));
+            return Err(Misuse::new(format_args!(
+                "{}: expected a file to write to, found a directory",
+                path.display()
+            )));
         }
         let folder = folder_of(path);
         if path.file_name().is_none() || !folder.is_dir() {
             let folder = folder.display();
             return Err(Misuse::new(format_args!(
-                "{}: expected a file to write to, found no folder {folder}",
+                "{}: expected a file to write to, found no directory {folder}",
                 path.display()
             )));
         }

@@ -47,6 +47,6 @@ pub(crate) fn warning(files: &[PathBuf]) -> Option<String> {
     if files.len() > NAMED_MAX {
         names.push(format!("and {} more", files.len() - NAMED_MAX));
     }
-    let rule = "A folder stands for the files directly in it that this command takes";
+    let rule = "Only suitable files directly inside a directory are used";
     (!files.is_empty()).then(|| format!("not used: {}. {rule}", names.join(", ")))
 }

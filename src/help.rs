@@ -36,7 +36,7 @@ const OPTIONS: [(&str, &str); 18] = [
     ("Limits", "jobs budget shrink max-memory"),
     ("Output", "verbose markdown anonymise each-seed engine force"),
     (
-        "Files to write (for a text, - is standard output)",
+        "Files to write (for text, - is standard output)",
         "output trace report json junit csv perfetto keep-image export",
     ),
     ("The real sanlock", "sanlock wdmd"),

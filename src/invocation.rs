@@ -41,6 +41,6 @@ impl Invocation {
     pub(crate) fn settings_line(&self) -> String {
         self.settings
             .as_ref()
-            .map_or(String::new(), |settings| format!("The simulation used {settings}, as --set asks.\n"))
+            .map_or(String::new(), |settings| format!("The simulation used {settings} (from --set).\n"))
     }
 }

@@ -53,9 +53,18 @@ impl Kind {
             Kind::Recipe => &["recipe", "recipes"],
             Kind::Scenario => &["scenario", "scenarios"],
             Kind::World => &["world", "worlds"],
-            Kind::Property => &["rule", "rules", "property", "properties", "invariants"],
+            Kind::Property => &["invariant", "invariants", "property", "properties", "rule", "rules"],
             Kind::Fault => &["fault", "faults"],
-            Kind::Behaviour => &["weak point", "weak-points", "behaviour", "behaviours", "behavior", "behaviors"],
+            Kind::Behaviour => &[
+                "known bug",
+                "known-bugs",
+                "weak point",
+                "weak-points",
+                "behaviour",
+                "behaviours",
+                "behavior",
+                "behaviors",
+            ],
             Kind::Mutant => &["mutant", "mutants"],
             Kind::CoverageMark => &["coverage mark", "coverage", "coverage marks", "marks"],
             Kind::Procedure => &["procedure", "procedures"],
@@ -223,19 +232,19 @@ fn of_scenario(scenario: &Scenario) -> Name {
 fn of_property(property: Property) -> Name {
     let rule = rule(property);
     let meaning = format!(
-        "{} leaselab tests this rule, and calls a violation \"{}\". If it is broken: {}. {}",
+        "{} leaselab checks this invariant, and calls a violation \"{}\". If it is violated: {}. {}",
         property.title(),
         rule.short,
         rule.can,
         rule.harm()
     );
     Name { synonyms: vec![rule.short.to_owned()], ..Name::new(Kind::Property, property.id(), meaning) }
-        .see(format!("leaselab list {property}"), "the built-in examples that break this rule, if any")
+        .see(format!("leaselab list {property}"), "the built-in examples that violate this invariant, if any")
 }
 
 fn of_fault(fault: Fault) -> Name {
     let rate = match fault.trigger() {
-        Trigger::Timed => "`every` is the mean time between two. An [[event]] can do it once",
+        Trigger::Timed => "`every` is the mean time between faults. An [[event]] can inject it once",
         Trigger::Io => "it happens to one I/O in `one_in`",
         Trigger::Ghost => "it happens to one such write in `one_in`",
         Trigger::Client => "it happens on one occasion in `one_in`",

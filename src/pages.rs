@@ -30,6 +30,8 @@ pub(crate) struct About<'a> {
     /// The headline of a check that has no verdict, although this run of the check breaks no rule. It replaces the
     /// run's headline.
     pub(crate) doubt: Option<String>,
+    /// The same for the second of two compared runs. It leaves the headline to the first.
+    pub(crate) doubt_about_other: Option<String>,
     /// Whether to look for remedies, which takes seconds.
     pub(crate) tries_remedies: bool,
     /// The result of a search for the cause that was made already.
@@ -41,7 +43,15 @@ pub(crate) struct About<'a> {
 impl<'a> About<'a> {
     /// Describes an ordinary page: with remedies, and without evidence or doubt.
     pub(crate) fn new(again: &'a str) -> About<'a> {
-        About { again, evidence: &[], doubt: None, tries_remedies: true, searched: None, search: "" }
+        About {
+            again,
+            evidence: &[],
+            doubt: None,
+            doubt_about_other: None,
+            tries_remedies: true,
+            searched: None,
+            search: "",
+        }
     }
 }
 
@@ -68,6 +78,7 @@ pub(crate) fn page_with(run: &dyn Run, explorer: Explorer<'_>, about: &About<'_>
         );
         (finding.severity, finding.kind) = (Severity::Warning, "No verdict");
     }
+    account.finding.lead.extend(about.doubt_about_other.iter().map(|doubt| format!("Second trace. {doubt}.")));
     let account = &account;
     // Remedies change the behaviour of the simulated daemon, and only that daemon runs in a browser. So the run of a
     // real sanlock gets neither.
@@ -98,13 +109,13 @@ pub(crate) fn read_wasm_engine(file: Option<&Path>) -> Result<Option<String>, Mi
     };
     let Some(path) = file.map(Path::to_owned).or_else(installed) else { return Ok(None) };
     let text =
-        inputs::Source::file(&path, None).read_document("the page's simulator", |start| start.starts_with("H4sI"));
+        inputs::Source::file(&path, None).read_document("the WebAssembly simulator", |start| start.starts_with("H4sI"));
     let text = text.map_err(Misuse::new)?;
     let text = text.split_whitespace().collect::<String>();
     // These are the first bytes of a gzip file in base64.
     if !text.starts_with("H4sI") {
         return Err(Misuse::new(format_args!(
-            "{}: expected the page's simulator as reports/page/engine/build.sh writes it, found something else",
+            "{}: expected the WebAssembly simulator as reports/page/engine/build.sh writes it, found something else",
             path.display()
         )));
     }

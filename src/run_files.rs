@@ -86,7 +86,7 @@ impl RunFiles {
         };
         for (what, files) in [("--trace FILE", &run_files.traces), ("--report FILE", &run_files.pages)] {
             if matches!(files, Target::File(_)) && runs > 1 {
-                let why = "expected one scenario, found several (a folder takes all of them)";
+                let why = "expected one scenario, found several (a directory takes all of them)";
                 return Err(Misuse::new(format_args!("{what}: {why}")));
             }
         }
@@ -133,7 +133,7 @@ impl RunFiles {
         let lacks_trace = !matches!(self.traces, Target::None) && judged.iter().all(|result| result.trace.is_none());
         let lacks_page = matches!(self.pages, Target::File(_)) && judged.iter().all(|result| result.page.is_none());
         if interrupt::interrupted() && (lacks_trace || lacks_page) {
-            screen.explain_missing_file("No trace or page is written of a run that was interrupted.\n")
+            screen.explain_missing_file("No trace or report is written for an interrupted run.\n")
         } else if lacks_trace && judged.iter().all(|result| result.seed.is_none()) {
             screen.explain_missing_file(
                 "No trace is written, because no run failed. To record a run that does not fail, choose it with \
@@ -182,12 +182,9 @@ pub(crate) fn write_run_files(
     if let Some(file) = &judged.trace {
         let real = invocation.programs_of(&run.head().scenario);
         screen.say(&format!("Trace: {} (a recording of this run)\n", shown(file)))?;
-        screen.prose(&format!("To play it back: leaselab replay {}{real}\n", quoted(file)))?;
+        screen.prose(&format!("To replay it: leaselab replay {}{real}\n", quoted(file)))?;
         if run.head().verdict != Claim::Holds {
-            screen.prose(&format!(
-                "To cut it down to what the failure needs: leaselab shrink {}{real}\n",
-                quoted(file)
-            ))?;
+            screen.prose(&format!("To shrink it: leaselab shrink {}{real}\n", quoted(file)))?;
         }
     }
     // The page is only built if it is wanted. After an interrupt it would show only a part of the run, so that is an

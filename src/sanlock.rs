@@ -15,8 +15,8 @@ use std::path::PathBuf;
 
 #[derive(Args, Debug)]
 pub(crate) struct RealPrograms {
-    /// Run this real sanlock program (3.8.5 or newer) on the simulated hosts, in a sandbox. Given twice, with a
-    /// sanlock 3 and a sanlock 5, each host runs the one of its release
+    /// Run this real sanlock program (3.8.5 or newer) on the simulated hosts, in a sandbox. If you pass both a sanlock
+    /// 3 and a sanlock 5, each host runs the one that matches its release
     #[arg(long, value_name = "PATH")]
     sanlock: Vec<PathBuf>,
     /// The wdmd program for each --sanlock; by default the one of the same build, or else the installed one

@@ -20,6 +20,9 @@ use std::path::{Path, PathBuf};
 /// The size of the largest scenario file, in bytes. The most events, leases and machines need about a quarter of it.
 const SCENARIO_MAX: usize = 32 << 20;
 
+/// The name of a scenario that has no file.
+const PIPED: &str = "standard-input";
+
 /// The kind of scenarios that a verb accepts.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
@@ -40,7 +43,7 @@ impl Kind {
     /// Returns a scenario that the user has named, or an error if the verb does not accept it.
     pub(crate) fn require(self, scenario: Scenario) -> Result<Scenario, Misuse> {
         const STORY: &str = "a scenario to simulate";
-        const WORLD: &str = "a small cluster in which to try every order of events (a file with a [check] part)";
+        const WORLD: &str = "a small cluster to model-check (a file with a [check] part)";
         if self != Kind::Stories || self.accepts(&scenario) {
             return Ok(scenario);
         }
@@ -139,8 +142,8 @@ pub(crate) fn read(words: &[String], kind: Kind) -> Result<Vec<Scenario>, Misuse
         } else {
             let near = did_you_mean(word);
             return Err(Misuse::new(format_args!(
-                "{word}: expected a scenario file, a folder or a built-in scenario (`leaselab list` names them), found \
-                 none{near}"
+                "{word}: expected a scenario file, a directory or a built-in scenario (`leaselab list` names them), \
+                 found none{near}"
             )));
         }
     }
@@ -210,21 +213,22 @@ pub(crate) fn is_scenario_file(path: &Path) -> bool {
 /// Returns the wanted files of a folder, in the order of their names.
 pub(crate) fn files_in(path: &Path, is_wanted: fn(&Path) -> bool) -> Result<Vec<PathBuf>, Misuse> {
     let entries = std::fs::read_dir(path).and_then(Iterator::collect::<Result<Vec<_>, _>>);
-    let entries = entries
-        .map_err(|error| Misuse::new(format_args!("cannot read the folder {}: {}", path.display(), plain(&error))))?;
+    let entries = entries.map_err(|error| {
+        Misuse::new(format_args!("cannot read the directory {}: {}", path.display(), plain(&error)))
+    })?;
     let mut files = entries.into_iter().map(|entry| entry.path()).filter(|file| is_wanted(file)).collect::<Vec<_>>();
     files.sort();
     Ok(files)
 }
 
 /// Reads a scenario file; `-` is standard input.
-fn load_file(path: &Path) -> Result<Scenario, Misuse> {
+pub(crate) fn load_file(path: &Path) -> Result<Scenario, Misuse> {
     let source = Source::file(path, None);
     // Only many tables, such as `[[event]]`, make a scenario large.
     let may_be_large = |text: &str| text.len() < SCENARIO_MAX && text.contains("[[");
     let text = source.read_document("a scenario", may_be_large).map_err(Misuse::new)?;
     let stem = source.path().and_then(Path::file_stem).map(|stem| stem.to_string_lossy().into_owned());
-    let mut scenario = Scenario::parse(&stem.unwrap_or_else(|| "standard-input".to_owned()), &source.name, &text)?;
+    let mut scenario = Scenario::parse(&stem.unwrap_or_else(|| PIPED.to_owned()), &source.name, &text)?;
     // The path of a user's file must differ from that of a built-in one, which a part of a campaign stores.
     if is_own(&scenario) && Scenario::named(&scenario.name).is_some_and(|known| known.file == scenario.file) {
         scenario.file.insert_str(0, "./");
@@ -254,7 +258,11 @@ pub(crate) fn generated_options(scenario: &Scenario) -> &'static str {
 /// Returns the word that selects this scenario on the command line: the quoted path of a user's file, or else the name
 /// in the catalogue.
 pub(crate) fn word(scenario: &Scenario) -> String {
-    if is_own(scenario) { quoted(&scenario.file) } else { scenario.name.clone() }
+    match is_own(scenario) {
+        true if scenario.name == PIPED && scenario.file == Source::file(Path::new("-"), None).name => "-".to_owned(),
+        true => quoted(&scenario.file),
+        false => scenario.name.clone(),
+    }
 }
 
 /// Returns the command line of this process, which an HTML page shows as the way to make it again. It lacks the options

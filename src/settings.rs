@@ -15,7 +15,7 @@ pub(crate) struct SettingOptions {
 
 impl SettingOptions {
     pub(crate) const UNUSED: &str =
-        "--set does not change recorded runs and files with a [check] part, which keep their own settings.";
+        "--set does not change traces or files with a [check] part, which keep their own settings.";
 
     /// Reads the values of the option.
     pub(crate) fn parse(values: &[String]) -> Result<SettingOptions, Misuse> {

@@ -15,10 +15,10 @@ pub(crate) struct StatedCluster {
     /// How the hosts reach their storage; fc is Fibre Channel
     #[arg(long, value_name = "KIND", value_parser = one_of(Transport::ALL.map(|storage| (storage.id(), storage))))]
     storage: Option<Transport>,
-    /// The release of sanlock: 5.1.1 for sanlock 5, and by default 3.8.5, the nearest for earlier ones
+    /// The sanlock release: 5.1.1 for sanlock 5, or 3.8.5 (the default) for earlier releases
     #[arg(long, value_name = "RELEASE", value_parser = one_of(RELEASES))]
     release: Option<ProfileName>,
-    /// How long a host needs to use the storage again when it is back; by default what is usual for --storage
+    /// How long a host takes to reconnect after the storage returns; by default the typical time for --storage
     #[arg(long, value_name = "SECONDS", value_parser = crate::arguments::seconds::<u32>(0..=600))]
     reconnect: Option<u32>,
 }
@@ -49,7 +49,7 @@ impl StatedCluster {
         let product = product.or(implied).ok_or_else(|| missing("--product", &Product::ALL.map(Product::id)))?;
         let storage = storage.ok_or_else(|| missing("--storage", &Transport::ALL.map(Transport::id)))?;
         if product == Product::Lvm && storage == Transport::Nfs {
-            return Err(Misuse::new("--storage: expected iscsi or fc, for shared LVM needs disks, found nfs"));
+            return Err(Misuse::new("--storage: expected iscsi or fc, because shared LVM needs disks, found nfs"));
         }
         let site = Site::new(product, storage, hosts, release.unwrap_or(ProfileName::Sanlock385));
         let mut statement = Statement::new(site, reconnect);

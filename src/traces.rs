@@ -51,7 +51,10 @@ fn read_page(source: &Source) -> Result<Option<String>, Misuse> {
     read.map_err(|error| Misuse::new(format_args!("cannot read {}: {}", source.name, plain(&error))))?;
     if bytes.len() as u64 > PAGE_MAX {
         let most = PAGE_MAX >> 20;
-        return Err(Misuse::new(format_args!("{}: expected a page of up to {most} MiB, found more", source.name)));
+        return Err(Misuse::new(format_args!(
+            "{}: expected an HTML report of up to {most} MiB, found more",
+            source.name
+        )));
     }
     // A file that is cut off may end within a character.
     if let Err(error) = str::from_utf8(&bytes)
@@ -59,7 +62,8 @@ fn read_page(source: &Source) -> Result<Option<String>, Misuse> {
     {
         bytes.truncate(error.valid_up_to());
     }
-    let other_encoding = |_| Misuse::new(format_args!("{}: expected a page in UTF-8, found other bytes", source.name));
+    let other_encoding =
+        |_| Misuse::new(format_args!("{}: expected an HTML report in UTF-8, found other bytes", source.name));
     String::from_utf8(bytes).map(Some).map_err(other_encoding)
 }
 
@@ -84,20 +88,20 @@ fn file_or_page(path: &Path) -> Result<Source, Misuse> {
 fn useless_page(source: &Source, page: &str) -> Misuse {
     let without_trace = |found: &str| {
         format!(
-            "expected a page with its trace, found {found}. leaselab scenario show prints its scenario, for the \
-             command on the page"
+            "expected an HTML report with its trace, found {found}. leaselab scenario show prints its scenario, for \
+             the command in the report"
         )
     };
     let why = match kept::why_no_trace(page) {
         NoTrace::CutOff => format!(
-            "expected a whole page, found one that is cut off after {} bytes. Copy or write it again",
+            "expected a whole HTML report, found one that is cut off after {} bytes. Copy or write it again",
             grouped(page.len() as u64)
         ),
         NoTrace::LongRun => {
             without_trace(&format!("one of a long run, with more than {} actions", grouped(kept::ACTIONS_MAX)))
         }
-        NoTrace::Missing => without_trace("one that ends before it: it is cut off there, or of an older leaselab"),
-        _ => "expected a trace or the page about one run, found another page".to_owned(),
+        NoTrace::Missing => without_trace("one that ends before the trace: it is truncated, or from an older leaselab"),
+        _ => "expected a trace or the HTML report of one run, found another HTML file".to_owned(),
     };
     Misuse::new(format_args!("{}: {why}", source.name))
 }
@@ -224,7 +228,7 @@ pub(crate) fn engine_under_test(
 }
 
 /// Why no replay can judge a trace that is [`Replay::Impossible`].
-pub(crate) const NOT_JUDGED: &str = "The older leaselab that recorded this run did not keep enough to repeat its \
+pub(crate) const NOT_JUDGED: &str = "The older leaselab that recorded this run did not keep enough to reproduce its \
     failure. Record it again with leaselab simulate --trace.";
 
 /// Returns why no run can tell whether the failure of a trace still happens. `None`: one can.
@@ -242,12 +246,14 @@ pub(crate) fn why_not_judged(head: &Trace) -> Option<String> {
 
 /// Returns the lines that say how a replay has come to its verdict. Empty if the actions alone have shown it.
 pub(crate) fn note_about_seed(head: &Trace, digest: u64) -> String {
-    let differs = if digest == head.digest { "" } else { " That gave another run than the one in the file." };
+    let differs = if digest == head.digest { "" } else { " The new run differs from the one in the file." };
     match head.way_of_replay() {
         Replay::BySeed => {
-            format!("The recorded steps alone do not show this result, so the run was simulated again.{differs}\n")
+            format!("The recorded steps alone do not reproduce this result, so the run was simulated again.{differs}\n")
         }
-        _ if head.lacks_code() => "The failure is as the trace states it. Its code was not run again.\n".to_owned(),
+        _ if head.lacks_code() => {
+            "The failure is quoted from the trace. The code that detected it was not rerun.\n".to_owned()
+        }
         _ => String::new(),
     }
 }

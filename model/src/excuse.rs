@@ -61,19 +61,19 @@ excuses! {
     DamagedArea = "damaged-area",
         ["I-AGREE", "I-RESIDUE", "I-CALM", "I-STATUS", "I-FMT", "I-LVB", "I-EVT", "I-INDEX", "I-ANS", "I-HOSTID",
          "I-KILL", "I-PACE"], All,
-        "A daemon may read anything in an area that was edited, formatted again, torn within a record, rotten, hit or \
-         missed by a misdirected write, read stale, rolled back or split. A damaged lockspace also excuses its leases \
-         and indices.";
+        "A daemon may read anything in an area that was edited, reformatted, torn within a record, corrupted, hit or \
+         missed by a misdirected write, read stale, rolled back or split. The exemption for a damaged lockspace also \
+         covers its leases and indices.";
     SharedHostId = "shared-host-id", ["I-AGREE", "I-RESIDUE", "I-CALM", "I-ANS"], All,
-        "Two hosts that have one host id in a lockspace overwrite each other's records there.";
+        "Two hosts that share a host id in a lockspace overwrite each other's records there.";
     UnknownRecord = "unknown-record", ["I-ANS"], All,
         "An area began with a record that is neither a valid delta lease nor a valid free leader.";
     LeaseInDoubt = "lease-in-doubt", ["I-ANS"], All,
-        "No answer shows what a daemon has done with a lease, for example because its client has ended during a \
+        "No reply shows what a daemon has done with a lease, for example because its client has ended during a \
          request. This lasts until the host next wins the lease exclusively.";
     UncertainScan = "uncertain-scan", ["I-STATUS"], All,
-        "A daemon may have given up a read of a lockspace, or has read a sector that is no record of it. Which data \
-         it has about other hosts is unknown until it joins again.";
+        "A daemon may have abandoned a read of a lockspace, or has read a sector that is not one of its records. Its \
+         view of other hosts is unknown until it joins again.";
     StalledWdmd = "stalled-wdmd", ["I-CALM"], All,
         "A daemon has died, or a real one has connected, while wdmd was stalled. The order of wdmd's messages is \
          unknown until it starts again.";
@@ -90,30 +90,30 @@ excuses! {
     BlockBeforeConversion = "block-before-conversion", ["I-AGREE"], Behaviours(&["failed_convert", "own_vote"]),
         "After a conversion has failed, a release writes the block from before the conversion.";
     BlockAfterLateWrite = "block-after-late-write", ["I-AGREE"], Behaviours(&["outstanding_write"]),
-        "A host has given up a write of its block, and its next write does not take it into account.";
+        "A host has abandoned a write of its block, and its next write does not account for that.";
     DamagedBlockSkipped = "damaged-block-skipped", ["I-AGREE"], Behaviours(&["damaged_block"]),
         "A ballot ignores a block with a wrong checksum.";
     WriteAfterTimeout = "write-after-timeout", ["I-LIFE"], Behaviours(&["outstanding_write"]),
-        "A daemon writes to a sector to which a write that has timed out is still in flight.";
+        "A daemon writes to a sector while a timed-out write to it is still in flight.";
     UnorderedCommands = "unordered-commands", ["I-LIFE"], Behaviours(&["outstanding_write"]),
         "Two threads write to one request record, index or dead mark at the same time, because no lock orders them.";
     ValueWrittenAgain = "value-written-again", ["I-LVB"], Behaviours(&["release_retry", "outstanding_write"]),
-        "A release whose write of the value has failed goes on, and writes the value again when it is repeated.";
+        "A release continues after its value write has failed, and rewrites the value when it is retried.";
     ValueAfterLateWrite = "value-after-late-write", ["I-LVB"], Behaviours(&["outstanding_write"]),
-        "A host writes the value although its block says RELEASED, because a write of that block was given up.";
+        "A host writes the value although its block says RELEASED, because a write of that block was abandoned.";
     AbortedJoin = "aborted-join", ["I-RESIDUE"], Behaviours(&["aborted_join"]),
-        "A join that an order or a time-out ends after its write leaves the host id taken. If it is still taken at \
-         the end of the run, that is reported.";
+        "A join that is cancelled or times out after its write leaves the host id taken. If it is still taken at the \
+         end of the run, that is reported.";
 
     RejoinByName = "rejoin-by-name", ["I-HOSTID"], Sanlock("rejoin"),
-        "A daemon that was started again claims a record with its own name without a wait.";
+        "A restarted daemon claims a record that bears its own name, without waiting.";
     ClaimAtOnce = "claim-at-once", ["I-HOSTID"], Sanlock("caw_join"),
         "A join with compare-and-write does not wait for the owner of the host id.";
     HostIdWithoutTimeout = "host-id-without-timeout", ["I-HOSTID"], Sanlock("held_by_another"),
         "After the usual wait, a join claims the host id of a silent host whose leases have no timeout.";
     LateAnswerBelieved = "late-answer-believed", ["I-HOSTID", "I-AGREE"], Sanlock("late_answer"),
-        "After a stall, a join or an acquire goes on with an I/O of any age. An acquire also counts all of a read as \
-         silence that takes longer than the watchdog's timeout.";
+        "After a stall, a join or an acquire uses an I/O result of any age. If a read takes longer than the watchdog \
+         timeout, an acquire also counts all of that time as the owner's silence.";
     LateJoin = "late-join", ["I-HOSTID"], Sanlock("late_confirmation"),
         "A join succeeds although its stamp has reached the failure age.";
     ExpiredRenewal = "expired-renewal", ["I-HOSTID"], Sanlock("renewal_age"),
@@ -126,9 +126,9 @@ excuses! {
         "An acquire waits too briefly for an owner that its table of hosts may lack. It uses another io_timeout, and \
          counts from before its first read of the owner's record.";
     SharerByTable = "sharer-by-table", ["I-AGREE"], Sanlock("shared_liveness"),
-        "An acquire takes a sharer for dead that is missing from its table of hosts, or silent there, without a new read.";
+        "An acquire treats a sharer as dead, without a new read, if the sharer is missing or silent in its host table.";
     FlagOfAnyVersion = "flag-of-any-version", ["I-AGREE"], Sanlock("regressed_leader"),
-        "An acquire believes a RELEASED in the owner's block that is of an earlier version.";
+        "An acquire trusts a RELEASED flag from an earlier version in the owner's block.";
     FreeBeforeBlock = "free-before-block", ["I-AGREE"], Sanlock("release_retry"),
         "After a failed I/O or a conversion, and in a resource index, a host frees the leader although its block may \
          not say RELEASED.";
@@ -141,24 +141,24 @@ excuses! {
     RetreatIsRelease = "retreat-is-release", ["I-ANS"], Real(BOTH),
         "An acquire is refused with -11 while the daemon cleans up after another acquire of that lease.";
     JoinUndone = "join-undone", ["I-ANS"], Real(BOTH),
-        "A join that has succeeded during an order to leave is undone, and answered with -1.";
+        "A join that has succeeded during an order to leave is undone, and returns -1.";
     LeaveBeforeJoin = "leave-before-join", ["I-ANS"], Real(BOTH),
-        "A leave or a shutdown is answered before the join that it has aborted.";
+        "A leave or a shutdown returns before the join that it has aborted.";
     RequestOutlivesLockspace = "request-outlives-lockspace", ["I-ANS"], Real(BOTH),
         "A request for another host's lease succeeds although the lockspace has failed or was left during its I/O.";
     IndexOfUnlistedLockspace = "index-of-unlisted-lockspace", ["I-ANS"], Real(&[Original::Sanlock3]),
         "An operation on an index is refused with -2 while its lockspace is being joined or left.";
     OtherSectorSize = "other-sector-size", ["I-ANS"], Real(&[Original::Sanlock5]),
-        "If the first read of a lockspace fails, the daemon tries the other sector size, and answers -223 or -225.";
+        "If the first read of a lockspace fails, the daemon tries the other sector size, and returns -223 or -225.";
     RenewalPreparedEarly = "renewal-prepared-early", ["I-EVT"], Real(&[Original::Sanlock5]),
         "An event that is set during the read of a renewal is sent only with the next renewal.";
     ScanDuringRenewal = "scan-during-renewal", ["I-STATUS"], Real(BOTH),
-        "A scan during the write of a renewal uses the read before the last. Which data the daemon has about other \
-         hosts is unknown until it joins again.";
+        "A scan during the write of a renewal uses the read before the last. The daemon's view of other hosts is \
+         unknown until it joins again.";
     TestBeforeMessages = "test-before-messages", ["I-CALM"], Real(BOTH),
-        "At the end of a stall, wdmd tests before it has read all messages that wait.";
+        "After a stall, wdmd runs its test before it has read all pending messages.";
     UnarmedConnection = "unarmed-connection", ["I-CALM"], Real(BOTH),
-        "A daemon closes a connection to wdmd that it has never armed without a message.";
+        "A daemon closes a wdmd connection that it never armed, without sending a message.";
 }
 
 /// What the checks of one run or of several have not judged.

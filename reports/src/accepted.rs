@@ -41,13 +41,12 @@ pub fn warnings(scenario: &Scenario, profile: ProfileName, tested: &Tested) -> V
         Some(_) => None,
     };
     warnings.extend(by_invariant.map(|reason| {
-        format!(
-            "Under {profile}, split brains are accepted by invariant, so one with a new cause passes, too. {reason}"
-        )
+        format!("Under {profile}, any split brain of a listed invariant passes, even one with a new cause. {reason}")
     }));
     if let Some(harm) = record.harm.filter(|_| record.causes.is_none()) {
         warnings.push(format!(
-            "Under {profile}, I-UP accepts the harm that its seed now shows: {}. To keep an edit from widening that: {command}",
+            "Under {profile}, I-UP accepts whatever harm its seed currently causes: {}. To record that as the limit: \
+             {command}",
             harm.words().join(", ")
         ));
     }

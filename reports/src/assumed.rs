@@ -1,13 +1,13 @@
 //! Warns where a user's file passes under an assumption that real hosts do not meet.
 
-use scenarios::origin::{is_changed, is_own};
+use scenarios::origin::is_of_user;
 use scenarios::{Fault, Mount, ProfileName, Scenario, StorageKind, moments};
 
 /// The watchdog timeout of sanlock 3.8.5 is a constant, in seconds.
 const FIXED_WATCHDOG: u64 = 60;
 
 pub(crate) fn warnings(scenario: &Scenario, profile: ProfileName) -> Vec<String> {
-    if !is_own(scenario) && !is_changed(scenario) {
+    if !is_of_user(scenario) {
         return Vec::new();
     }
     let one_host = "Warning: the cluster has one host, so a split brain between hosts was not tested.";
@@ -17,9 +17,7 @@ pub(crate) fn warnings(scenario: &Scenario, profile: ProfileName) -> Vec<String>
 }
 
 fn of_watchdog(scenario: &Scenario, profile: ProfileName) -> Option<String> {
-    let old = scenario.hosts.iter().filter(|host| {
-        host.profile.or(host.release.filter(|_| profile.is_sanlock())).unwrap_or(profile) == ProfileName::Sanlock385
-    });
+    let old = scenario.hosts.iter().filter(|host| scenarios::profile_of_host(host, profile) == ProfileName::Sanlock385);
     let seconds =
         old.filter_map(|host| host.watchdog).flat_map(|it| [it.low, it.high]).find(|it| *it != FIXED_WATCHDOG)?;
     scenario.external.is_none().then(|| {

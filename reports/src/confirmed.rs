@@ -214,11 +214,11 @@ pub fn document() -> String {
     let mut text = format!(
         "### Two owners with real daemons\n\n\
          A scenario with a star goes beyond the [fault model](../concepts/fault-model.md#the-fault-model), so its two \
-         owners are no bug of sanlock.\n\n\
+         owners are not a bug in sanlock.\n\n\
          {}\n### Two hosts write to one volume\n\n\
          In these scenarios of [shared LVM](../guides/shared-lvm.md), sanlock and wdmd are real, and lvmlockd is \
          simulated.\n\
-         [Some were also tried on emulated hosts](lvm.md#what-ends-with-two-writers).\n\n{}",
+         [Some were also tried on emulated hosts](#findings).\n\n{}",
         table(Property::Exclusion),
         table(Property::ActiveVolume)
     );
@@ -228,9 +228,10 @@ pub fn document() -> String {
     let unconfirmed: Vec<_> = others.iter().filter(|finding| finding.conclusion != Conclusion::Confirmed).collect();
     let (all, confirmed) = (others.len(), others.len() - unconfirmed.len());
     text += &format!(
-        "\n### Other violations with real daemons\n\n\
-         The catalogue expects {all} violations of other rules, and sanlock {first}confirms {confirmed} of them. These \
-         are the rest:\n\n"
+        "\n\
+         ### Other violations with real daemons\n\n\
+         The catalogue expects {all} violations of other invariants, and sanlock {first}confirms {confirmed} of \
+         them. These are the rest:\n\n"
     );
     for Finding { scenario, property, .. } in unconfirmed {
         text += &format!(

@@ -36,7 +36,7 @@ const IN_REAL_BUILDS: [(&str, &str); 4] = [
 /// The kinds of known bugs: the first letter of their names, a heading, and what they are.
 const KINDS_OF_BUGS: [(char, &str, &str); 3] = [
     ('B', "Fixed bugs of sanlock", "sanlock or wdmd once had these bugs. The scenarios create their circumstances."),
-    ('L', "Flaws that sanlock 3.8.5 has", "[Weak points](../concepts/weak-points.md) says what to do about them."),
+    ('L', "Bugs that sanlock 3.8.5 has", "[Known bugs](../concepts/weak-points.md) says what to do about them."),
     ('C', "Bugs of other lock services", "These well-known mistakes could be made in any lease manager."),
 ];
 
@@ -110,15 +110,13 @@ const SEEDS: u64 = 100;
 pub fn virtual_machines(scenarios: &[Scenario]) -> String {
     let mut text = format!(
         "## Scenarios with VMs\n\n\
-         This table shows how long a VM is down after each failure, with leases and without, in {SEEDS} seeds of each \
-         scenario.\n\n\
-         * *Back after* is the time from the moment in which the old copy can no longer work to the start of the next \
-         copy. The boot of\n  \
-           the guest comes on top.\n\
+         This table shows how long a VM is down after each failure, with leases and without, in {SEEDS} seeds of \
+         each scenario.\n\n\
+         * *Back after* is the time from the moment in which the old copy can no longer work to the start of the \
+         next copy. The boot of\n  the guest comes on top.\n\
          * *No outage* means that the VM runs on, or that a person has stopped it.\n\
-         * A rule in bold is violated in some seeds. I-ONE: two copies write to one disk. I-IMAGE: a copy goes on with \
-         outdated\n  \
-           memory.\n\n",
+         * An invariant in bold is violated in some seeds. I-ONE: two copies write to one disk. I-IMAGE: a copy goes \
+         on with outdated\n  memory.\n\n",
     );
     text += &heading(&["scenario ", "with leases (3.8.5) ", "with leases (hardened) ", "without leases "]);
     for scenario in scenarios.iter().filter(|scenario| !scenario.vms.is_empty()) {

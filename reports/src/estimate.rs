@@ -168,11 +168,11 @@ impl Estimate {
 
     /// Returns the first line of the answer, without its full stop.
     pub fn headline(&self) -> String {
-        let rule = self.property.and_then(Property::from_id).map_or("a safety rule".to_owned(), rule_in_words);
+        let rule = self.property.and_then(Property::from_id).map_or("a safety invariant".to_owned(), rule_in_words);
         let (Probability { probability, high, .. }, scenario) = (self.probability, shown(&self.scenario));
         match self.violating_runs {
-            0 => format!("No run of {scenario} broke {rule}. The chance that a run does is below {}", odds(high, high)),
-            _ => format!("In {scenario}, the chance that a run breaks {rule} is about {}", odds(probability, high)),
+            0 => format!("No run of {scenario} violated {rule}. The chance per run is below {}", odds(high, high)),
+            _ => format!("In {scenario}, the chance that a run violates {rule} is about {}", odds(probability, high)),
         }
     }
 
@@ -189,14 +189,13 @@ impl Estimate {
     fn precision(&self) -> String {
         let Probability { probability, low, high, like_plain_seeds, .. } = self.probability;
         let (begun, all) = (counted(self.seeds, "run"), counted(self.runs, "run"));
-        let work =
-            format!("For this, leaselab began {begun} and copied any that came near a failure, which made {all}.");
+        let work = format!("leaselab started {begun} and copied those that came close to a failure, for {all} in all.");
         if self.violating_runs == 0 {
             return format!("{work} The bound has a confidence of 95 %, and does not count the copies.\n");
         }
         let mut text = format!(
-            "{work} Of these, {} failed; a copy counts only as a part of a run. With 95 % confidence the chance is \
-             between {} and {}. That is as exact as {} would be.\n",
+            "{work} Of these, {} failed; a copy counts only as a fraction of a run. With 95 % confidence the chance is \
+             between {} and {}. The same precision would take {}.\n",
             grouped(self.violating_runs),
             odds(low, high),
             odds(high, high),
@@ -219,7 +218,7 @@ impl Estimate {
         text += match (self.rates.is_empty(), self.is_mixed) {
             (true, _) => ".\n",
             (false, false) => ", with these faults:\n",
-            (false, true) => ", with these faults. A run may leave some out, and vary how often they come:\n",
+            (false, true) => ", with these faults. A run may leave some out, and vary their rates:\n",
         };
         for Rate { fault, every_micros, one_in, lasts_micros, occasions } in &self.rates {
             let every = every_micros.map(|every| format!("every {}", span(every, length)));

@@ -22,10 +22,10 @@ pub fn sentence(excused: &Excused, only: Option<Property>, runs: u64) -> Option<
     properties.sort_by_key(|property| property.rule().rank);
     let (worst, others) = properties.split_first()?;
     let run = if runs == 1 { "run" } else { "runs" };
-    let mut text = format!("For a part of the {run}, leaselab did not check that {}", demand(*worst));
+    let mut text = format!("For part of the {run}, leaselab did not check that {}", demand(*worst));
     if !others.is_empty() {
         let ids = others.iter().map(|property| property.id()).collect::<Vec<_>>().join(", ");
-        text += &format!(", nor the {} {ids}", if others.len() == 1 { "rule" } else { "rules" });
+        text += &format!(", nor the {} {ids}", if others.len() == 1 { "invariant" } else { "invariants" });
     }
     Some(text + ".")
 }
@@ -36,13 +36,17 @@ pub fn table(excused: &Excused) -> String {
         vec![excuse.name().to_owned(), (*property).to_owned(), grouped(*times)]
     };
     let rows = excused.uses.iter().map(line).collect::<Vec<_>>();
-    let mut text = if rows.is_empty() { String::new() } else { columns(&["excuse ", "not judged ", "times"], &rows) };
+    let mut text =
+        if rows.is_empty() { String::new() } else { columns(&["exemption ", "not checked ", "times"], &rows) };
     let Excused { answers, answers_judged, .. } = *excused;
     // The share is rounded down, so that 100 % means all.
     if let Some(share) = (u128::from(answers_judged) * 10_000).checked_div(answers.into()) {
         let (judged, all) = (grouped(answers_judged), grouped(answers));
-        text +=
-            &format!("answers judged without an excuse: {judged} of {all} ({}.{:02} %)\n", share / 100, share % 100);
+        text += &format!(
+            "replies checked without an exemption: {judged} of {all} ({}.{:02} %)\n",
+            share / 100,
+            share % 100
+        );
     }
     text
 }
@@ -105,7 +109,7 @@ impl ExcusedIn {
 /// Returns the sections of the manual that list all excuses.
 pub fn document() -> String {
     let section = |title: &str, column: &str, scope_of: &dyn Fn(Scope) -> Option<String>| {
-        let titles = ["excuse ", "rules ", column, "what is excused "];
+        let titles = ["exemption ", "invariants ", column, "what is exempt "];
         let titles = titles.into_iter().filter(|title| !title.is_empty()).collect::<Vec<_>>();
         let rows = Excuse::ALL.iter().filter_map(|excuse| {
             let scope = scope_of(excuse.scope())?;

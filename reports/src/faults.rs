@@ -33,7 +33,7 @@ pub fn without_effect(scenario: &Scenario, profile: ProfileName, counts: &Counts
     let (mut sentences, mut switched_off) = (Vec::new(), Vec::new());
     for (fault, wish) in missing {
         if let Some(why) = obstacle(scenario, profile, fault, wish, counts) {
-            sentences.push(format!("The fault {} took no effect, because {why}.", fault.id()));
+            sentences.push(format!("The fault {} had no effect, because {why}.", fault.id()));
         } else if scenario.mix != Mix::Uniform && counts.enabled.get(fault.id()).is_none_or(|seeds| *seeds == 0) {
             switched_off.push(fault.id());
         }
@@ -46,7 +46,8 @@ pub fn without_effect(scenario: &Scenario, profile: ProfileName, counts: &Counts
             switched_off.join(", ")
         };
         sentences.push(format!(
-            "The mix of faults has switched off {which} here. For each fault in each run, set mix = \"uniform\" under [faults]."
+            "The fault mix disabled {which} here. To enable all faults in every run, set mix = \"uniform\" under \
+             [faults]."
         ));
     }
     sentences
@@ -61,7 +62,7 @@ fn obstacle(
 ) -> Option<String> {
     Some(match fault {
         Fault::Torn if scenario.geometry.sector() == 512 => {
-            "a block of 512 bytes lands whole. Set sector = 4096 under [disk]".to_owned()
+            "a 512-byte write is atomic. Set sector = 4096 under [disk]".to_owned()
         }
         _ if fault.is_about_caw() && !scenario.formats_under(profile).any(|format| format.is_caw()) => {
             "it needs compare-and-write leases".to_owned()

@@ -38,7 +38,7 @@ pub struct Finding {
     /// The weak point that causes it. `None`: it is none of sanlock's.
     behaviour: Option<Behaviour>,
     rests_on: RestsOn,
-    /// What prevents it, in Markdown for `docs/findings/lvm.md`. Empty unless it is about volumes.
+    /// What prevents it, in Markdown for `docs/findings/evidence.md`. Empty unless it is about volumes.
     prevention: &'static str,
     /// Commands that should repeat it without leaselab, but were not run. Each line begins with its host, or is a
     /// comment. Empty if it has a report, if no few commands repeat it, or if it is no plain bug.
@@ -90,9 +90,7 @@ impl Finding {
     pub fn conditions(&self) -> String {
         let (needs, clients, evidence) = (self.needs(), self.clients.words(), self.evidence());
         let untested = self.untested();
-        format!(
-            "This finding needs {needs}. Clients that can meet it: {clients}.{untested} Strongest evidence: {evidence}."
-        )
+        format!("This finding needs {needs}. Affected clients: {clients}.{untested} Strongest evidence: {evidence}.")
     }
 
     /// Names the strongest evidence, and each run on emulated hosts that has not shown the finding.

@@ -231,7 +231,7 @@ pub fn lines<'a>(all: &[HarmIn], judged: impl IntoIterator<Item = &'a CheckResul
         lines.push(format!("{} ({}), {runs}: {sentences}.", shown(&harm.scenario), harm.profile));
     }
     if harmed.len() > NAMED {
-        lines.push(format!("--json has the harm of {}.", counted((harmed.len() - NAMED) as u64, "more verdict")));
+        lines.push(format!("--json lists the harm of {}.", counted((harmed.len() - NAMED) as u64, "more verdict")));
     }
     if harmed.iter().any(HarmIn::has_shared_writers) {
         lines.push(format!("Both hosts had the volume active. {OF_SHARED_WRITERS}"));
@@ -263,13 +263,13 @@ fn missing_limits(all: &[HarmIn], limits_kills: bool) -> String {
     }
     let has_downtime = any(|kind| kind.downtime.count());
     if never.is_empty() {
-        let line = "Downtime fails a run only above the max_downtime that you set under [expect].\n";
+        let line = "Downtime fails a run only if it exceeds a max_downtime set under [expect].\n";
         return if has_downtime { line.to_owned() } else { String::new() };
     }
     let reason = if has_resets {
         "A reset prevents a split brain, so it fails a run only if you forbid it"
     } else if !limits_kills && any(|kind| kind.killed_by_sanlock) {
-        "sanlock kills to prevent a split brain, so that fails a run only if you forbid it"
+        "sanlock kills to prevent a split brain, so a kill fails a run only if you forbid it"
     } else {
         "Such harm fails a run only if you forbid it"
     };

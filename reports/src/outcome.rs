@@ -6,6 +6,7 @@
 use crate::account::{Rule, Severity, rule};
 use crate::proof::partial;
 use crate::results::{CampaignVerdict, CheckResult, Expectation, WitnessAdvice};
+use crate::verdict::has_user_failure;
 use lease_core::printable::shown;
 use model::external::External;
 use model::history::Property;
@@ -25,7 +26,7 @@ pub const OWN_FAILURE: &str = "leaselab's own checker failed";
 pub fn headline_of_assertion(judged: &CheckResult) -> &'static str {
     match judged.sanlock {
         _ if judged.has_own_failure() => OWN_FAILURE,
-        _ if judged.has_failure_of_user() => "An invariant of the user is violated",
+        _ if has_user_failure(judged) => "A user-defined invariant is violated",
         Some(_) => CRASH,
         None => "The lease engine stopped itself",
     }
@@ -50,7 +51,7 @@ pub fn lacks_expected_violation(judged: &CheckResult) -> bool {
 /// Says that no rule was broken. If `only` one property was searched for, says so of that property alone, because other
 /// properties may have been broken.
 pub(crate) fn nothing_broken(only: Option<Property>) -> String {
-    only.map_or("No rule was broken".to_owned(), |property| format!("The rule {property} was not broken"))
+    only.map_or("No invariant was violated".to_owned(), |property| format!("{property} was not violated"))
 }
 
 /// Returns the result of a check as a sentence without its full stop, for a check that has looked at all properties.
@@ -71,13 +72,13 @@ pub fn headline_about(judged: &CheckResult, only: Option<Property>) -> String {
     match judged.verdict {
         _ if judged.unrepeatable.is_some() => "One seed gave two different runs".to_owned(),
         CampaignVerdict::Violated if lacks_expected_violation(judged) => {
-            format!("Not decided: an expected violation did not show in {extent}")
+            format!("Not decided: an expected violation was not found in {extent}")
         }
         CampaignVerdict::Violated => {
             broken_rule(judged).map_or(headline_of_assertion(judged), |broken| broken.can).to_owned()
         }
         CampaignVerdict::NotExercised => match &judged.not_exercised[..] {
-            _ if judged.searched.is_some() => "Not tested: the search ignores a part of the file".to_owned(),
+            _ if judged.searched.is_some() => "Not tested: the search ignores part of the file".to_owned(),
             [] => "Not tested: the runs do not show that the limits on harm hold".to_owned(),
             [one] => format!("Not tested: {one} never happened"),
             several => format!("Not tested: {} faults or events never happened", several.len()),
@@ -86,17 +87,17 @@ pub fn headline_about(judged: &CheckResult, only: Option<Property>) -> String {
             (Some(_), None) if partial::has_passed_abstract_search(judged) => {
                 "No violation in an abstract search, nor in the other searches".to_owned()
             }
-            (Some(_), None) => format!("No rule is broken in any of {extent}"),
-            (Some(_), Some(property)) => format!("The rule {property} is not broken in any of {extent}"),
+            (Some(_), None) => format!("No invariant is violated in any of {extent}"),
+            (Some(_), Some(property)) => format!("{property} is not violated in any of {extent}"),
             (None, _) => format!("{} in {extent}", nothing_broken(only)),
         },
         // From here on, no violation was found, and the result does not simply hold as expected.
         _ if judged.expected == CampaignVerdict::Violated => {
             let decided = if judged.standing == Expectation::Undecided { "Not decided: an" } else { "An" };
-            format!("{decided} expected violation did not show in {extent}")
+            format!("{decided} expected violation was not found in {extent}")
         }
         // The search was complete, but its number of states differs from that in the scenario file.
-        CampaignVerdict::Holds => format!("No rule is broken in {extent}, but the file has a stale count of states"),
+        CampaignVerdict::Holds => format!("No invariant is violated in {extent}, but the file's state count is stale"),
         CampaignVerdict::Undecided => format!("Not decided: stopped after {extent}"),
     }
 }
@@ -131,7 +132,7 @@ pub fn headline_of_all(judged: &[CheckResult], only: Option<Property>) -> String
         }
         (_, 0, 0) => format!("All {all} verdicts are as expected"),
         (_, 0, open) => format!("Not decided: {open} of {all} verdicts"),
-        (_, wrong, _) => format!("{wrong} of {all} verdicts went wrong"),
+        (_, wrong, _) => format!("{wrong} of {all} verdicts failed"),
     }
 }
 
@@ -148,8 +149,8 @@ pub fn never_happened_in_each<'a>(judged: impl IntoIterator<Item = &'a CheckResu
 /// answer differs from its recording: an answer of the daemon or of the manager.
 pub fn headline_of_red_gate(wrong: usize, all: usize) -> String {
     match wrong {
-        0 => "An answer or a run differs from the recorded one".to_owned(),
-        _ => format!("{wrong} of {} went wrong", counted(all as u64, "verdict")),
+        0 => "A reply or a run differs from its recording".to_owned(),
+        _ => format!("{wrong} of {} failed", counted(all as u64, "verdict")),
     }
 }
 
@@ -159,7 +160,7 @@ pub fn short(judged: &CheckResult) -> String {
         broken_rule(judged).map_or(if judged.sanlock.is_some() { "crash" } else { "assertion" }, |rule| rule.short);
     match (judged.verdict, judged.standing) {
         _ if judged.has_own_failure() => "checker failed".to_owned(),
-        _ if judged.has_failure_of_user() => "own invariant".to_owned(),
+        _ if has_user_failure(judged) => "own invariant".to_owned(),
         _ if lacks_expected_violation(judged) => "not found".to_owned(),
         (CampaignVerdict::Violated, Expectation::Expected) => format!("known: {broken}"),
         (CampaignVerdict::Violated, _) => broken.to_owned(),
@@ -193,7 +194,7 @@ pub fn explanation(judged: &CheckResult) -> String {
     let Some(property) = judged.property.as_ref().filter(|_| judged.unrepeatable.is_none()) else {
         return judged.why.clone();
     };
-    if judged.has_own_failure() || judged.has_failure_of_user() {
+    if judged.has_own_failure() || has_user_failure(judged) {
         return judged.why.clone();
     }
     let (described, others) = judged.violations.iter().partition::<Vec<_>, _>(|found| found.property == *property);
@@ -240,22 +241,19 @@ pub fn method_line(judged: &CheckResult, profile: ProfileName) -> String {
 }
 
 #[doc(hidden)]
-pub fn checked_line(profile: ProfileName) -> String {
+fn checked_line(profile: ProfileName) -> String {
     format!("This is a model check of {}.\n", simulated(profile))
 }
 
-/// Like [`checked_line`], but says if some hosts have another profile.
+/// Names the sanlock of a model check, and says if some hosts have another profile.
 #[doc(hidden)]
 pub fn checked_cluster_line(scenario: &scenarios::Scenario, profile: ProfileName) -> String {
-    let own = scenario
-        .hosts
-        .iter()
-        .map(|host| (&host.label, host.profile.or(host.release.filter(|_| profile.is_sanlock())).unwrap_or(profile)));
+    let own = scenario.hosts.iter().map(|host| (&host.label, scenarios::profile_of_host(host, profile)));
     let first = own.clone().next().map_or(profile, |(_, first)| first);
     if profile == ProfileName::WithoutLeases || own.clone().all(|(_, own)| own == first) {
         return checked_line(if profile == ProfileName::WithoutLeases { profile } else { first });
     }
-    let hosts: Vec<_> = own.map(|(label, own)| format!("{} has {own}", shown(label))).collect();
+    let hosts: Vec<_> = own.map(|(label, own)| format!("{} runs {own}", shown(label))).collect();
     format!("This is a model check of a mixed cluster: {}.\n", hosts.join(", "))
 }
 
@@ -265,7 +263,7 @@ pub fn simulated(profile: ProfileName) -> String {
     let words = match profile {
         ProfileName::Sanlock385 => "sanlock 3.8.5",
         ProfileName::Sanlock51 => "sanlock 5.1.1",
-        ProfileName::Hardened => "a repaired sanlock that only leaselab has",
+        ProfileName::Hardened => "sanlock with leaselab's own fixes",
         ProfileName::WithoutLeases => "VMs that start without their leases",
     };
     format!("{words} ({profile})")
@@ -281,7 +279,7 @@ pub fn rarity(judged: &CheckResult) -> Option<String> {
     Some(format!("With 95 % confidence, fewer than 1 in {} further runs would fail.", grouped(one_in)))
 }
 
-/// Says what a property demands, as a clause that can follow "the rule that".
+/// Says what a property demands, as a clause that can follow "the invariant that".
 #[doc(hidden)]
 pub fn demand(property: Property) -> &'static str {
     match property {
@@ -289,7 +287,7 @@ pub fn demand(property: Property) -> &'static str {
         Property::HostId => "no two hosts can use the same host id, their number in sanlock",
         Property::Deadline => "a host stops using its leases before others may take them",
         Property::Agreement => "hosts choose each new owner of a lease correctly, and only once",
-        Property::Generations => "hosts can tell when sanlock on another host has begun afresh",
+        Property::Generations => "hosts can tell when sanlock on another host has rejoined",
         Property::Durable => "the disk names the owner of each lease",
         Property::Residue => "nothing that is free looks taken on the disk",
         Property::Zombie => "a host that has lost or left its leases does not carry on",
@@ -303,7 +301,7 @@ pub fn demand(property: Property) -> &'static str {
         Property::Value => "the data stored in a lease reaches its next owner",
         Property::Events => "a message reaches only the host that it is meant for",
         Property::Index => "the list of leases on the disk stays correct",
-        Property::Answers => "sanlock's answers are true",
+        Property::Answers => "sanlock's replies are true",
         Property::Pace => "sanlock does its work on time",
         Property::OneCopy => "only one copy of a VM writes to its disk",
         Property::Image => "a VM never resumes from outdated memory",
@@ -321,7 +319,7 @@ pub fn demand(property: Property) -> &'static str {
 /// Names a property in words and by its id: "the rule that each lease has only one owner (I-EX)".
 #[doc(hidden)]
 pub fn rule_in_words(property: Property) -> String {
-    format!("the rule that {} ({property})", demand(property))
+    format!("the invariant that {} ({property})", demand(property))
 }
 
 /// Says what a violation of a property means, as a clause: "two hosts can own the same lease".
@@ -338,8 +336,11 @@ pub fn expectation_line(judged: &CheckResult) -> &'static str {
         "This seed passes, but the scenario expects other seeds to fail.\n"
     } else if judged.property.is_some() && judged.standing == Expectation::Expected {
         match judged.expected_properties.iter().any(|id| judged.property.as_deref() == Some(id)) {
-            true => "The scenario lists such a failure under [expect], so it counts as exit status 0.\n",
-            false => "[expect] does not list this failure, but it passes with another, and counts as exit status 0.\n",
+            true => "The scenario accepts this failure under [expect], so it counts as exit status 0.\n",
+            false => {
+                "This failure is unlisted, but [expect] accepts it along with another, so it counts as exit \
+             status 0.\n"
+            }
         }
     } else {
         ""

@@ -125,7 +125,7 @@ impl OtherRelease {
     /// Says what the release does, as a sentence without its subject.
     fn result(&self) -> String {
         match self.broken {
-            Some(property) => format!("breaks a rule here ({})", rule(property).short),
+            Some(property) => format!("violates an invariant here ({})", rule(property).short),
             None => "is not decided, because it was searched only in part".to_owned(),
         }
     }

@@ -19,7 +19,7 @@ use crate::confidence::Share;
 use crate::searched::Searched;
 use model::Limits;
 use model::history::Property;
-use scenarios::{Expected, Outcome, Route, UserFailure, Verdict, Witness};
+use scenarios::{Expected, Outcome, Route, Verdict, Witness};
 use serde::{Deserialize, Serialize};
 use serial::{hex, limits_map};
 use std::collections::BTreeMap;
@@ -170,13 +170,6 @@ impl CheckResult {
         self.property.as_deref() == Some(Verdict::CHECKER)
     }
 
-    /// Whether the described violation is one of the user's invariants.
-    #[doc(hidden)]
-    pub fn has_failure_of_user(&self) -> bool {
-        let is_described = |found: &&ViolatedProperty| Some(&found.property) == self.property.as_ref();
-        self.violations.iter().find(is_described).is_some_and(ViolatedProperty::is_of_user)
-    }
-
     /// Returns how many runs a campaign has made.
     pub fn runs(&self) -> u64 {
         self.guided.as_ref().map_or(self.counts.seeds, |guided| guided.runs)
@@ -281,16 +274,6 @@ impl ViolatedProperty {
     #[doc(hidden)]
     pub fn is_own_failure(&self) -> bool {
         self.property == Verdict::CHECKER
-    }
-
-    #[doc(hidden)]
-    pub fn is_of_user(&self) -> bool {
-        UserFailure::of(&self.what).is_some()
-    }
-
-    #[doc(hidden)]
-    pub fn is_split_brain(&self) -> bool {
-        Property::from_id(&self.property).is_some_and(|property| rule(property).is_split_brain)
     }
 
     /// Returns the place of the property in the order of harm. 0 is the worst, and a failed assertion comes last.

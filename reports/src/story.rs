@@ -248,7 +248,7 @@ impl Story {
     /// with the verdict.
     fn into_lines(mut self, verdict: &Verdict) -> Vec<StoryLine> {
         let ((end, actions), what) = match verdict {
-            Verdict::Holds => (self.last_moment(), "Every rule held.".to_owned()),
+            Verdict::Holds => (self.last_moment(), "Every invariant held.".to_owned()),
             Verdict::Violated(violation) => {
                 let what = &violation.what;
                 ((violation.at, self.narrator.place.actions), format!("{} is violated: {what}", violation.property))

@@ -78,7 +78,7 @@ pub fn timeouts_of_early_takeover(scenario: &Scenario, profile: ProfileName) -> 
     }
     let mut longest = None;
     for newcomer in &scenario.hosts {
-        let release = newcomer.profile.or(newcomer.release.filter(|_| profile.is_sanlock())).unwrap_or(profile);
+        let release = scenarios::profile_of_host(newcomer, profile);
         let (ProfileName::Sanlock51, Some(watchdog)) = (release, newcomer.watchdog) else { continue };
         let owners = scenario.hosts.iter().filter(|owner| owner.label != newcomer.label);
         let of_owners = owners.map(|owner| owner.io_timeout.high).max()?;

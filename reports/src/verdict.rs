@@ -4,11 +4,26 @@ use crate::results::{
     CampaignEvidence, CampaignVerdict, CheckResult, Counts, Expectation, Extent, Guided, ViolatedProperty,
 };
 use model::Limits;
+use model::history::Property;
 use scenarios::acceptance::Acceptance;
-use scenarios::{Evidence, Expected, Gaps, Policy, ProfileName, Ruling, Scenario, Tested, Violations};
+use scenarios::{Evidence, Expected, Gaps, Policy, ProfileName, Ruling, Scenario, Tested, UserFailure, Violations};
 
 /// How many reasons the result of an untested scenario names.
 const DOUBTS_MAX: usize = 3;
+
+/// Whether the described violation is of one of the user's invariants.
+pub fn has_user_failure(judged: &CheckResult) -> bool {
+    let is_described = |found: &&ViolatedProperty| Some(&found.property) == judged.property.as_ref();
+    judged.violations.iter().find(is_described).is_some_and(is_user_failure)
+}
+
+pub fn is_user_failure(found: &ViolatedProperty) -> bool {
+    UserFailure::of(&found.what).is_some()
+}
+
+pub fn is_split_brain(found: &ViolatedProperty) -> bool {
+    Property::from_id(&found.property).is_some_and(|property| property.rule().is_split_brain)
+}
 
 /// All that is known of a campaign. A caller that learns more adds it here and judges again, and changes no verdict.
 #[derive(Clone, Debug)]

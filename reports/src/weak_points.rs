@@ -12,7 +12,7 @@ pub fn document() -> String {
 pub fn advice() -> String {
     let mut text = String::from(
         "## What an operator should do\n\n\
-         Each line avoids a weak point, or makes it less likely. Some weak points, such as late writes in a ballot, \
+         Each line avoids a known bug, or makes it less likely. Some known bugs, such as late writes in a ballot, \
          have no such remedy.\n\n",
     );
     text += &heading(&["do this ", "because "]);
@@ -32,21 +32,21 @@ pub fn advice() -> String {
 pub fn behaviours() -> String {
     let mut text = String::from(
         "## Behaviours\n\n\
-        This table has all weak points. Each is named after its *behaviour*: the switch that removes it from the \
+        This table has all known bugs. Each is named after its *behaviour*: the switch that removes it from the \
         simulation.\n\
         `--with` turns a switch on, and `--without` turns it off. `hardened` has all of them on, and `sanlock_3_8_5` \
         none.\n\n\
-        * Below the name is a scenario that shows the weak point, if there is one. Run it with\n  \
+        * Below the name is a scenario that shows the known bug, if there is one. Run it with\n  \
           `leaselab simulate SCENARIO --profile sanlock_3_8_5` or `sanlock_5_1`, or with `check` if its name begins \
           with `check-`.\n\
         * *Who has it* names the releases and the kinds of lease. 3.9.5 counts as 3.8.5. The column is cautious: it \
         assumes that 5.1.1 and\n  \
-          each kind of lease have inherited a weak point of 3.8.5, unless the opposite is known.\n  \
+          each kind of lease have inherited a known bug of 3.8.5, unless the opposite is known.\n  \
           Only the [confirmed findings](../findings/evidence.md#what-real-daemons-confirm) prove that a release has \
           it.\n\
-        * A number such as W2 names a section of the [safety argument](../spec/safety-argument.md#3-weak-points), \
+        * A number such as W2 names a section of the [safety argument](../spec/safety-argument.md#3-known-bugs), \
         which has the exact\n  \
-          order of events.\n\
+          interleaving.\n\
         * The last column says whether real daemons were seen to do it: *two owners* if a lease then had two owners, \
         *yes* if the\n  \
           test did not go that far, and nothing if there is no record.\n\n",

@@ -327,12 +327,12 @@ impl Column {
 
     /// Returns the settings for the beginning of a sentence.
     fn name(&self) -> &str {
-        if self.is_present() { "The present setting" } else { &self.settings }
+        if self.is_present() { "The current setting" } else { &self.settings }
     }
 
     /// Returns the settings for the middle of a sentence.
     fn name_within(&self) -> &str {
-        if self.is_present() { "the present setting" } else { &self.settings }
+        if self.is_present() { "the current setting" } else { &self.settings }
     }
 }
 

@@ -33,7 +33,7 @@ fn a_story_is_short_and_in_order() {
             assert!(last.starts_with("=>"), "{whole}");
             match verdict {
                 Verdict::Violated(violation) => assert!(last.contains(violation.property.id()), "{whole}"),
-                Verdict::Holds => assert!(last.ends_with("Every rule held."), "{whole}"),
+                Verdict::Holds => assert!(last.ends_with("Every invariant held."), "{whole}"),
                 Verdict::Asserted { what, .. } => assert!(last.contains(what.lines().next().unwrap_or("")), "{whole}"),
             }
         }
@@ -55,7 +55,7 @@ fn a_power_loss_and_what_came_of_it_is_told() {
     let scenario = Scenario::named("power-loss").expect("it is in the catalogue");
     let (_, lines) = story_of(&scenario, ProfileName::Hardened, 1);
     let whole = lines.join("\n");
-    for words in ["lost power", "booted again", "was given lease"] {
+    for words in ["lost power", "booted again", "acquired lease"] {
         assert!(whole.contains(words), "{words}\n{whole}");
     }
 }

@@ -36,10 +36,7 @@ fn a_mistake_is_told_in_one_line_with_its_place() {
         "[run]\nduration = \"5 weeks\"",
         "x.toml:3: [run] duration: expected a duration like \"5s\" or \"5s..20s\" (units us, ms, s, min, h), found \"5 weeks\"",
     );
-    check(
-        "[run]\nduration = \"20s..5s\"",
-        "x.toml:3: [run] duration: expected a range that runs upwards, found \"20s..5s\"",
-    );
+    check("[run]\nduration = \"20s..5s\"", "x.toml:3: [run] duration: expected an ascending range, found \"20s..5s\"");
     check(
         "[cluster]\nio_timeout = 2",
         "x.toml:3: [cluster] io_timeout: expected a whole number from 3 to 255 or a range like \"3..255\", found 2",
@@ -63,7 +60,7 @@ fn a_mistake_is_told_in_one_line_with_its_place() {
     );
     check(
         "[expect]\nhardened = {}",
-        "x.toml:3: [expect] hardened: expected a rule with a seed that violates it: { I-EX = 17 }, found none",
+        "x.toml:3: [expect] hardened: expected an invariant with a seed that violates it: { I-EX = 17 }, found none",
     );
 }
 
@@ -111,7 +108,7 @@ fn mistakes_in_a_world_to_be_checked_are_told_like_all_others() {
     );
     check_world(
         "torn_blocks = true",
-        "x.toml:6: [check] torn_blocks: expected late_writes, for only these land torn, found none",
+        "x.toml:6: [check] torn_blocks: expected late_writes, because only late writes tear, found none",
     );
     check_world(
         "unique = { hardned = 5 }",
@@ -120,7 +117,7 @@ fn mistakes_in_a_world_to_be_checked_are_told_like_all_others() {
     );
     check_world(
         "[expect]\nhardened = \"holds within the bound\"",
-        "x.toml:6: [check]: expected states = N, for \"holds within the bound\" is expected, found no bound",
+        "x.toml:6: [check]: expected states = N, because \"holds within the bound\" is expected, found no bound",
     );
     check_world("states = 9\n[expect]\nhardened = \"holds within the bound\"", "read");
     let unknown = answer("[cluster]\nhosts = 2\n[behaviours]\nwithout = [\"magic\"]");
@@ -169,7 +166,7 @@ fn mistakes_in_a_world_to_be_checked_are_told_like_all_others() {
     assert!(answer("[check]\nworld = \"leases\"\n[[vm]]\nlease = \"R1\"").contains("expected neither [[vm]]"));
     let twins = "[[host]]\nid = 1\n[[host]]\nid = 1\n[check]\nworld = ";
     check(&format!("{twins}\"host-ids\""), "read");
-    assert!(answer(&format!("{twins}\"leases\"")).contains("expected one of its own"));
+    assert!(answer(&format!("{twins}\"leases\"")).contains("expected a unique value"));
 }
 
 #[test]
@@ -205,7 +202,7 @@ fn behaviours_are_put_into_a_profile_and_into_the_text() {
 fn two_hosts_that_are_one_are_found() {
     check(
         "[[host]]\n[[host]]\nid = 1",
-        "x.toml:3: [[host]] id: expected one of its own, or [expect] beyond = true, found 1 again (hosts A and B)",
+        "x.toml:3: [[host]] id: expected a unique value, or [expect] beyond = true, found 1 again (hosts A and B)",
     );
     check("[[host]]\n[[host]]\nid = 1\n[expect]\nbeyond = true", "read");
     check("[[host]]\nid = 2001", "x.toml:3: [[host]] id: expected a whole number from 1 to 2000, found 2001");
@@ -228,7 +225,7 @@ fn a_host_has_another_host_id_in_some_lockspaces() {
 
     check(
         &format!("{two}[[host]]\n[[host]]\nids = {{ vgb = 1 }}"),
-        "x.toml:7: [[host]] ids: expected one of its own, or [expect] beyond = true, found 1 again in lockspace \"vgb\" \
+        "x.toml:7: [[host]] ids: expected a unique value, or [expect] beyond = true, found 1 again in lockspace \"vgb\" \
          (hosts A and B)",
     );
     check(&format!("{two}[[host]]\n[[host]]\nids = {{ vgb = 1 }}\n[expect]\nbeyond = true"), "read");
@@ -264,7 +261,7 @@ fn a_host_id_counts_in_its_lockspace_however_it_is_stated() {
 fn areas_and_faults_and_events_are_checked() {
     check(
         "[[resource]]\noffset = 0",
-        "x.toml:2: [[resource]] offset: expected an area of its own, found the area of LS",
+        "x.toml:2: [[resource]] offset: expected an area that overlaps no other, found the area of LS",
     );
     check("[[resource]]\noffset = 512", "x.toml:3: [[resource]] offset: expected a multiple of 1048576, found 512");
     check(
@@ -295,7 +292,7 @@ fn areas_and_faults_and_events_are_checked() {
 fn the_syntax_is_checked_and_a_story_is_optional() {
     assert_eq!(Scenario::parse("x", "x.toml", "[run]\n").expect("it needs no comment").title(), "x");
     let broken = answer("[run\n");
-    assert!(broken.starts_with("x.toml:2: expected TOML, found a mistake: "), "{broken}");
+    assert!(broken.starts_with("x.toml:2: expected TOML, found a syntax error: "), "{broken}");
     assert_eq!(broken.lines().count(), 1, "{broken}");
 }
 
@@ -397,8 +394,8 @@ fn a_daemon_that_nothing_starts_again_is_remarked_on() {
         scenario.remarks.iter().map(ToString::to_string).collect::<Vec<_>>()
     };
     let start = |host: &str| format!("[[event]]\nat = \"20s\"\nhost = \"{host}\"\ndo = \"start-daemon\"");
-    let expected = "x.toml:2: [[event]] kill-daemon: no event starts the daemon again, unless its host boots: \
-        add lasts = \"30s\" if it is to start after that time";
+    let expected = "x.toml:2: [[event]] kill-daemon: no event restarts the daemon, unless its host boots: \
+        add lasts = \"30s\" to restart it after 30 s";
     assert_eq!(remarks(""), [expected]);
     assert_eq!(remarks(&start("B")), [expected]);
     assert!(remarks(&start("A")).is_empty() && remarks("lasts = \"30s\"").is_empty());
@@ -423,7 +420,7 @@ fn a_resource_can_be_named_with_its_lockspace() {
 fn files_that_went_through_a_word_processor_are_read() {
     check("[run]\nduration\u{a0}=\u{a0}“5s”", "read");
     let minus = answer("[cluster]\ndrift_ppm = −5");
-    assert!(minus.starts_with("x.toml:3: expected TOML, found a mistake at '−' (U+2212): "), "{minus}");
+    assert!(minus.starts_with("x.toml:3: expected TOML, found a syntax error at '−' (U+2212): "), "{minus}");
     assert_eq!(
         Scenario::parse("x", "x.toml", "\n\n# A story.\n").map(|scenario| scenario.story),
         Ok("A story.".to_owned())
@@ -453,7 +450,10 @@ fn clusters_of_real_size_are_read_and_larger_ones_refused() {
 fn an_event_with_of_lacks_its_after() {
     let text = "```toml\n# A story.\n[[event]]\nat = '1s'\nof = 'A'\ndo = 'power-loss'\n```\n";
     let error = Scenario::parse("s", "s.toml", text).expect_err("it is incomplete").to_string();
-    assert!(error.starts_with("s.toml:3: [[event]] after: expected the moment that of and nth refer to"), "{error}");
+    assert!(
+        error.starts_with("s.toml:3: [[event]] after: expected the moment that `of` and `nth` refer to"),
+        "{error}"
+    );
 }
 
 #[test]

@@ -141,7 +141,7 @@ fn each_key_is_read_as_its_row_states() {
                 listed.len() == words.len() && words.iter().all(|(word, _)| listed.contains(word))
             }
             Kind::Name(most) => place.expected(key.key, "''") == format!("a name of 1 to {most} bytes"),
-            Kind::Text(what) => expected.starts_with("a text") || expected.trim_end() == what,
+            Kind::Text(what) => expected.starts_with("a quoted string") || expected.trim_end() == what,
             Kind::List(_) => expected.starts_with("a list"),
             Kind::Map(_) | Kind::Table(_) => expected == "a table ",
             Kind::Tables(..) => expected.starts_with("tables"),

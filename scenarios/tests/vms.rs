@@ -137,7 +137,7 @@ fn processes_beside_machines_have_the_numbers_behind_them() {
     let bad = Scenario::parse("crash", "crash.toml", &CRASH.replace("process = 1", "process = 0"));
     let told = bad.expect_err("process 0 is db").to_string();
     assert!(
-        told.ends_with("expected process = 1 or more, for each [[vm]] has a number, found \"spawn\" for a VM"),
+        told.ends_with("expected process = 1 or more, because each [[vm]] has a number, found \"spawn\" for a VM"),
         "{told}"
     );
 }

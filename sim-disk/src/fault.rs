@@ -48,7 +48,7 @@ io_faults! {
     Short = "short-io", None;
     /// a read that sees its sectors at different moments, in any order
     SplitRead = "split-read", None;
-    /// a torn write, which keeps each 512 bytes whole
+    /// a write that is torn at a 512-byte boundary
     Torn = "torn", None;
     /// a write that lands while its host is down
     Ghost = "ghost-lands", None;

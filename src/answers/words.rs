@@ -15,8 +15,8 @@ use text::number::counted;
 /// For how many machines `--verbose` explains the allowed downtime.
 const WINDOWS_MAX: usize = 3;
 
-const OF_GUIDED_RUNS: &str = "In guided runs, leaselab places the faults at dangerous moments, and more often than the \
-    scenario says. So they do not show how rare a failure is. To learn that, use --estimate in place of --guided.\n";
+const OF_GUIDED_RUNS: &str = "Guided runs inject faults at dangerous moments, and more often than the scenario says. \
+    So they do not show how rare a failure is. To measure that, use --estimate instead of --guided.\n";
 
 impl Answers<'_> {
     /// Says what was simulated, and warns if sanlock would have done worse.
@@ -26,7 +26,7 @@ impl Answers<'_> {
         }
         let mut lines = outcome::engine_line(subject.profile, judged.sanlock.as_deref());
         if !self.invocation.behaviours.is_empty() {
-            lines += &format!("You have changed how it behaves, with{}.\n", self.invocation.behaviours);
+            lines += &format!("You changed its behaviour with{}.\n", self.invocation.behaviours);
         }
         if let Some(mutant) = self.options.mutant {
             lines += &format!("It has the deliberate bug {}.\n", mutant.name());
@@ -42,7 +42,7 @@ impl Answers<'_> {
     pub(super) fn print_advice_against_settings(&self, scenario: &Scenario, screen: &mut Screen) -> Result<(), Misuse> {
         let settings = self.invocation.settings.as_deref().unwrap_or_default();
         let cause = format!(
-            "You have set {settings} with --set. With the settings in the scenario's file, none of \
+            "You set {settings} with --set. With the settings in the scenario's file, none of \
              {RUNS_WITHOUT_SETTINGS} runs failed.\n\n"
         );
         screen.titled("Why it happened", &cause)?;
@@ -164,7 +164,7 @@ fn of_further_search(Finished { judged, harm, searched_on, .. }: &Finished<'_>) 
         }
         Some(runs @ 2..) => {
             let runs = counted(runs, if judged.guided.is_some() { "guided run" } else { "run" });
-            format!("leaselab also looked for something worse, and found no split brain in {runs}.\n")
+            format!("leaselab also searched for a worse violation, and found no split brain in {runs}.\n")
         }
         _ => String::new(),
     }

@@ -40,77 +40,78 @@ use std::time::Duration;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
-    /// Scenario files, folders, or built-in ones (leaselab list worlds; `paxos` stands for each check-paxos-*). From a
-    /// file without a `[check]` part, small worlds are derived. By default the built-in worlds that are not marked as long
+    /// Scenario files, directories, or built-in worlds (leaselab list worlds; `paxos` selects all check-paxos-*). A
+    /// world is a finite model. If a file has no `[check]` part, leaselab derives small worlds from it. The default is
+    /// all built-in worlds except the slow ones (marked `long`)
     #[arg(value_name = "SCENARIO")]
     scenarios: Vec<String>,
-    /// Also derive worlds from the files of a folder that have no `[check]` part
+    /// In a directory, also derive worlds from the files that have no `[check]` part
     #[arg(long, requires = "scenarios")]
     derive_worlds: bool,
     /// In derived worlds, also fail for a violation that needs more faults or longer delays than the file allows
     #[arg(long)]
     beyond_file: bool,
-    /// In derived worlds, search each takeover to its end. That can take minutes and several GiB
+    /// In derived worlds, search each takeover exhaustively. That can take minutes and several GiB
     #[arg(long)]
     exhaustive: bool,
-    /// Add an abstract search of the ballot, for the file's 2 to 4 hosts and any number of faults. Three hosts take a few
-    /// minutes. Unless it passes, the verdict is undecided
+    /// Also search an abstraction of the ballot, for the file's 2 to 4 hosts and any number of faults. Three hosts take
+    /// a few minutes. Unless this search passes, the verdict is undecided
     #[arg(long, conflicts_with_all = ["root_causes", "serve", "property"])]
     prove: bool,
-    /// The simulated sanlock: sanlock_3_8_5, sanlock_5_1, or hardened, which is sanlock with leaselab's
-    /// fixes. By default that of the file, or else hardened. Scenarios without leases take without_leases
+    /// The simulated sanlock: sanlock_3_8_5, sanlock_5_1, or hardened, which is sanlock with leaselab's fixes. By
+    /// default the file's profile, or else hardened. For VMs that have no leases, use without_leases
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
     profile: Option<ProfileName>,
-    /// Look only for violations of this rule, such as I-EX for two owners, and search on past all others
+    /// Check only this invariant, such as I-EX (no two owners), and continue past violations of the others
     #[arg(long, value_name = "PROPERTY", value_parser = property, conflicts_with = "root_causes")]
     property: Option<Property>,
     #[command(flatten)]
     settings: SettingOptions,
     #[command(flatten)]
     jobs: Jobs,
-    /// Search breadth-first to the end. That needs more memory, but a search that is stopped has then seen every order
-    /// of more steps
+    /// Search breadth-first throughout. That needs more memory, but a search that stops early is then exhaustive to a
+    /// greater depth
     #[arg(long)]
     bfs: bool,
-    /// Search with stateright, whatever the kind and size of the world. It ignores --max-memory. By default it searches the
-    /// worlds of ballots and of a contender, unless they are large
+    /// Use stateright for worlds of any kind and size. It ignores --max-memory. By default, stateright searches ballot
+    /// worlds and contender worlds, unless they are large
     #[arg(long)]
     stateright: bool,
-    /// The memory that a search may use (512M, 16G)
+    /// Memory limit for a search (512M, 16G)
     #[arg(long, value_name = "M", default_value = "8G", value_parser = bytes)]
     max_memory: u64,
-    /// Stop after this time (60s, 5m). Searches that have not ended by then are undecided
+    /// Stop after this time (60s, 5m). Unfinished searches are undecided
     #[arg(long, value_name = "D", value_parser = duration)]
     budget: Option<Duration>,
-    /// Search without one reduction of states, to compare the results: completion, partial_order, symmetry or memory
+    /// Disable one state-space reduction, to compare the results: completion, partial_order, symmetry or memory
     #[arg(long, value_name = "REDUCTION")]
     no_reduction: Vec<String>,
-    /// Give sanlock_3_8_5 one of leaselab's fixes (leaselab list behaviours)
+    /// Enable one of leaselab's fixes in sanlock_3_8_5 (leaselab list behaviours)
     #[arg(long, value_name = "BEHAVIOUR")]
     with: Vec<String>,
-    /// Take one fix away from hardened, which then acts as sanlock 3.8.5 in this point
+    /// Disable one fix in hardened, which restores that behaviour of sanlock 3.8.5
     #[arg(long, value_name = "BEHAVIOUR")]
     without: Vec<String>,
     /// The earlier name of `--without`. As an alias, it would appear as `--without` in errors.
     #[arg(long, hide = true, value_name = "BEHAVIOUR")]
     except: Vec<String>,
-    /// Put a deliberate bug into every host (leaselab list mutants)
+    /// Inject a deliberate bug into every host (leaselab list mutants)
     #[cfg(feature = "mutants")]
     #[arg(long, value_name = "MUTANT", value_parser = mutant_named)]
     mutant: Option<Mutant>,
-    /// After a complete search, count the states from which no client can get a lease any more unless a host crashes.
-    /// Say whether they are expected, and show the way to the nearest
+    /// After a complete search, count the stuck states: the lease is blocked, and only a host crash could free it.
+    /// Report whether they are expected, and show the path to the nearest
     #[arg(long, alias = "progress")]
     stuck_states: bool,
     /// Open stateright's Explorer for one scenario, to explore its states by hand
     #[arg(long, value_name = "ADDR", conflicts_with_all = ["budget", "trace", "json", "junit", "stuck_states"])]
     serve: Option<SocketAddr>,
-    /// Record the run that breaks a rule in a file, or as SCENARIO-0.trace in a folder. Without FILE, in the current
-    /// folder
+    /// Write the counterexample as a trace: to a file, or to SCENARIO-0.trace in a directory (by default the current
+    /// one)
     #[arg(long, value_name = "FILE", num_args = 0..=1, default_missing_value = ".")]
     trace: Option<PathBuf>,
-    /// Write a page about the broken rule, or else about the proof, to a file, or to SCENARIO-0.html in a folder. A new
-    /// name without an extension becomes a folder
+    /// Write an HTML report of the counterexample, or of the search if it found none. If FILE is a directory, write
+    /// SCENARIO-0.html in it. A path that does not exist and has no extension is created as a directory
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     #[command(flatten)]
@@ -159,7 +160,7 @@ impl Arguments {
 fn mutant_named(name: &str) -> Result<Mutant, String> {
     match crate::commands::mutants::mutant(name)? {
         mutant if mutant.is_in_small_worlds() => Ok(mutant),
-        mutant => Err(format!("expected a mutant of what these worlds have, found {}", mutant.name())),
+        mutant => Err(format!("expected a mutant of code that these worlds run, found {}", mutant.name())),
     }
 }
 
@@ -246,7 +247,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     if let Some(address) = arguments.serve {
         if ordinary.is_some_and(|it| arguments.profile_of(it) != ProfileName::WithoutLeases) {
-            screen.warn("Of the file's worlds, the Explorer shows the ballots of two hosts that ask twice.");
+            screen.warn(
+                "The Explorer shows one of the file's worlds: the ballots of two hosts that request the lease twice.",
+            );
         }
         return serve(&selected, arguments, address, screen);
     }
@@ -374,8 +377,8 @@ fn explain_missing_files(judged: &[CheckResult], arguments: &Arguments, screen: 
     let files = match (&arguments.trace, &arguments.report) {
         (None, None) => return Ok(()),
         (Some(_), None) => "No trace",
-        (None, Some(_)) => "No page about a run",
-        (Some(_), Some(_)) => "No trace and no page about a run",
+        (None, Some(_)) => "No report of a run",
+        (Some(_), Some(_)) => "No trace and no report of a run",
     };
     if judged.iter().all(|check| check.property.is_none()) {
         let why = if interrupt::interrupted() { "was interrupted" } else { "found no violation" };
@@ -383,7 +386,7 @@ fn explain_missing_files(judged: &[CheckResult], arguments: &Arguments, screen: 
     }
     // Only a path that the simulator has followed has a digest.
     for check in judged.iter().filter(|check| check.property.is_some() && check.digest.is_none()) {
-        let why = "the simulator cannot follow its path";
+        let why = "the simulator cannot reproduce its counterexample";
         screen.explain_missing_file(&format!("{files} of {} is written, because {why}.", shown(&check.scenario)))?;
     }
     Ok(())

@@ -25,7 +25,7 @@ const SHOWN: usize = 3;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
-    /// The seeds (numbers) of the tests. B is excluded; a single number N means 0..N
+    /// The seeds of the tests. B is excluded; a single number N means 0..N
     #[arg(long, value_name = "A..B", value_parser = seeds, default_value = "0..200")]
     seeds: Range<u64>,
     /// The kind of lease. All but sanlock-3 need sanlock 5, and their tests also mark hosts as dead
@@ -104,10 +104,10 @@ fn opening(real: &str, all: u64, unexplained: usize, different: usize) -> String
         (0, known) => format!("agree in {all}, except for {known} with a known reason"),
         _ => format!("differ in {unexplained} of {all} without a known reason"),
     };
-    let ending = if unexplained == 0 { " Nothing needs doing." } else { "" };
+    let ending = if unexplained == 0 { " No action is needed." } else { "" };
     format!(
         "The simulated sanlock and {real} {result}.\nEach test gives both the same random commands and faults, and \
-         compares their answers and what they write to the disk.{ending}\n"
+         compares their replies and what they write to the disk.{ending}\n"
     )
 }
 
@@ -122,7 +122,7 @@ fn known_reasons(disagreements: &[&Disagreement]) -> String {
     if reasons.is_empty() {
         return String::new();
     }
-    let mut text = "This is how often each known reason applies, and the number (seed) of one such test:\n".to_owned();
+    let mut text = "The known reasons, each with its count and the seed of one such test:\n".to_owned();
     for (reason, (count, seed)) in reasons {
         text += &format!("{count:>5}  {reason} (seed {seed})\n");
     }

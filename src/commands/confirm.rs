@@ -35,7 +35,7 @@ use std::path::{Path, PathBuf};
         agrees, 1 it differs, 3 undecided."
 )]
 pub(crate) struct Arguments {
-    /// Traces, scenario files, folders or names of the catalogue; by default all scenarios of the catalogue that
+    /// Traces, scenario files, directories or built-in scenario names; by default all scenarios of the catalogue that
     /// expect two owners, or a violation of --property
     #[arg(value_name = "TRACE|SCENARIO")]
     subjects: Vec<String>,
@@ -48,18 +48,18 @@ pub(crate) struct Arguments {
     /// Begin with this seed of a scenario
     #[arg(long, value_name = "S")]
     seed: Option<u64>,
-    /// How many seeds the real sanlock runs before the search is given up
+    /// How many seeds to run on the real sanlock before giving up
     #[arg(long, value_name = "N", default_value_t = 100)]
     search: u64,
     #[command(flatten)]
     real: RealPrograms,
-    /// Write a reproducer into this new folder. It runs without leaselab
+    /// Write a reproducer into this new directory. It runs without leaselab
     #[arg(long, value_name = "DIR", value_parser = crate::arguments::named_path())]
     export: Option<PathBuf>,
     /// Write the trace of the real sanlock
     #[arg(long, value_name = "FILE")]
     trace: Option<PathBuf>,
-    /// Write a page about the run of the real sanlock
+    /// Write an HTML report of the real sanlock's run
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     /// Write the conclusions as JSON
@@ -189,12 +189,12 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         if let Some(folder) = export {
             write_reproducer(&run, &sanlock, folder, arguments.force)?;
             let guide = folder.join("README.md");
-            screen.lines(&format!("Reproducer: {} (how to repeat the run without leaselab)\n", guide.display()))?;
+            screen.lines(&format!("Reproducer: {} (how to reproduce the run without leaselab)\n", guide.display()))?;
         }
     }
     let sides = findings.iter().filter_map(|finding| Some(&finding.result.as_ref().ok()?.1));
     if let Some(verdict) = sides.flat_map(|sides| &sides.verdicts).find(|verdict| verdict.is_own_failure()) {
-        screen.prose(&format!("This comparison says nothing: {verdict}\n"))?;
+        screen.prose(&format!("This comparison is inconclusive: {verdict}\n"))?;
         return Ok(1);
     }
     let is_open = has(Conclusion::NotReproduced) || interrupt::interrupted();
@@ -204,7 +204,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 /// Fails for a folder with files, and for anything else that exists and cannot be read as a folder.
 fn expect_unoccupied(folder: &Path) -> Result<(), Misuse> {
     if folder.read_dir().map_or(folder.exists(), |mut entries| entries.next().is_some()) {
-        return Err(Misuse::new(format_args!("{}: expected a new or empty folder, found files", folder.display())));
+        return Err(Misuse::new(format_args!("{}: expected a new or empty directory, found files", folder.display())));
     }
     Ok(())
 }

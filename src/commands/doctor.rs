@@ -36,8 +36,8 @@ const CLEAR: &str = "\u{1b}[H\u{1b}[J";
 #[derive(Args, Debug, Clone)]
 #[command(after_help = "Exit status: 0 nothing is wrong, 1 something is, 2 misuse, 3 cannot tell.")]
 pub(crate) struct Arguments {
-    /// Lease disks, copies of them, status output, logs, or folders. Each is recognised. Give all that belong together,
-    /// also of several hosts; - is standard input
+    /// Lease disks, copies of them, status output, logs, or directories. Their types are detected. Pass all related
+    /// files together, even from several hosts; - is standard input
     #[arg(value_name = "DISK")]
     disks: Vec<PathBuf>,
     /// Output of `sanlock client host_status -D` or `gets -h 1`: show which hosts are late, and when others may take their leases
@@ -54,10 +54,10 @@ pub(crate) struct Arguments {
     /// cannot show that
     #[arg(long)]
     twice: bool,
-    /// Read the disk again and again, until interrupted
+    /// Read the disk repeatedly, until interrupted
     #[arg(long, conflicts_with = "json")]
     watch: bool,
-    /// Describe each known weak point of the hosts' release of sanlock and kind of lease, with its advice
+    /// Describe each known bug of the hosts' sanlock release and kind of lease, with advice
     #[arg(long, conflicts_with = "tls")]
     weak_points: bool,
     /// Also print each note for each host, and all leases and locks that the outputs list
@@ -174,7 +174,7 @@ fn wait_for_reader(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Mis
                 let _ = reader.kill();
                 let seconds = PATIENCE.as_secs();
                 screen.lines(&format!(
-                    "{current_disk} does not answer: nothing was read for {seconds} s. Look at the storage first.\n"
+                    "{current_disk} does not respond: nothing was read for {seconds} s. Check the storage first.\n"
                 ))?;
                 return Ok(3);
             }

@@ -18,7 +18,8 @@ use std::path::Path;
 #[derive(Args, Debug)]
 #[command(after_help = "Exit status: 0 explained, 2 misuse, 3 not recognised.")]
 pub(crate) struct Arguments {
-    /// A result code, a signal, a log line as it is, a question, or a name of `leaselab list`; - reads lines from standard input
+    /// A result code, a signal, a verbatim log line, a question, or a name from `leaselab list`; - reads lines from
+    /// standard input
     #[arg(value_name = "WORDS", required = true, allow_negative_numbers = true)]
     words: Vec<OsString>,
     /// The io_timeout of the lockspace in seconds; by default what the lines state, or 10

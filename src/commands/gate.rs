@@ -17,7 +17,7 @@ mod work;
 
 use crate::arguments::{Detail, Jobs, ResultFiles, duration};
 use crate::destination::{Content, Destination, is_folder, make_folder};
-use crate::harness::gate::minimum::GateOptions;
+use crate::harness::gate::options::GateOptions;
 use crate::harness::gate::plan::Depth;
 use crate::harness::stopwatch::Stopwatch;
 use crate::interrupt;
@@ -38,23 +38,23 @@ use work::Work;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
-    /// Scenario files, recorded runs (traces), folders of either, or names of built-in scenarios; by default all that
-    /// are built in. A recorded run passes if its failure no longer happens
+    /// Scenario files, traces, directories of either, or built-in scenario names; by default all built-in scenarios. A
+    /// trace passes if its failure no longer occurs
     #[arg(value_name = "SCENARIO")]
     scenarios: Vec<String>,
-    /// Also test this recorded run, or those in this folder
+    /// Also test this trace, or the traces in this directory
     #[arg(long, value_name = "PATH")]
     add_traces: Vec<PathBuf>,
-    /// Make fewer runs, in about an eighth of the time. Use this while you work, and leave it out in CI
+    /// Run fewer simulations, in about an eighth of the time. Use this while you work, and omit it in CI
     #[arg(long)]
     quick: bool,
-    /// Simulate these seeds of each named scenario, instead of a number that depends on its cost. B is excluded; a single
-    /// number N means 0..N. The seeds that a file names under `[expect]` run, too, and an outage is still moved to
-    /// at least 20 moments. Traces and worlds are not affected
+    /// Simulate these seeds of each named scenario, instead of a number that depends on its cost. B is excluded; a
+    /// single number N means 0..N. Seeds listed under `[expect]` also run, and an outage is still tried with at least
+    /// 20 start times. Traces and worlds are not affected
     #[arg(long, value_name = "A..B", value_parser = crate::arguments::seeds, requires = "scenarios", conflicts_with = "sanlock")]
     seeds: Option<std::ops::Range<u64>>,
-    /// Begin at this seed instead of 0, in the named scenarios and in the search of --budget. A nightly job gets fresh
-    /// runs from the number that `date +%s` prints
+    /// Begin at this seed instead of 0, in the named scenarios and in the --budget search. For fresh runs in a nightly
+    /// job, pass the output of `date +%s`
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(..1 << 62), conflicts_with_all = ["seeds", "sanlock"])]
     first_seed: Option<u64>,
     /// Test each named scenario and trace under this profile alone: sanlock_3_8_5, sanlock_5_1, hardened or without_leases
@@ -69,29 +69,29 @@ pub(crate) struct Arguments {
     real: RealPrograms,
     #[command(flatten)]
     comparison: ReviewOptions,
-    /// Answer the questions of another gate, whose baseline this program is
+    /// Serve as the baseline of another gate
     #[arg(long, hide = true)]
     as_baseline: bool,
-    /// After the usual runs, search for rare bugs for this time (60s, 5m), with faults at chosen moments and in random
-    /// scenarios. With --sanlock: make more runs, also of random scenarios
+    /// After the usual runs, spend this long (60s, 5m) searching for rare bugs, with targeted faults and random
+    /// scenarios. With --sanlock: add more runs, including random scenarios
     #[arg(long, value_name = "D", value_parser = duration)]
     budget: Option<Duration>,
-    /// Stop at the first failure. A stale seed or number of states does not stop the gate
+    /// Stop at the first failure. A stale seed or state count does not stop the gate
     #[arg(long)]
     fail_fast: bool,
-    /// Write all results to this file, with a summary of each failure; by default to target/gate.txt if the
-    /// folder target exists. In a folder, this writes gate.txt, a page for each failure, and an index. A new name
-    /// without an extension becomes a folder
+    /// Write all results to this file, with a summary of each failure; by default to target/gate.txt if target/ exists.
+    /// Given a directory, write gate.txt, an HTML report for each failure, and an index. A path that does not
+    /// exist and has no extension is created as a directory
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     #[command(flatten)]
     jobs: Jobs,
     #[command(flatten)]
     files: ResultFiles,
-    /// Ignore all rules. The command must then fail, because its self-test no longer notices a broken run
+    /// Self-test: disable all invariants. The command must then fail, because it misses a deliberately broken run
     #[arg(long = "no-checks", alias = "blind")]
     blind: bool,
-    /// Put a deliberate bug into the hardened engine (leaselab list mutants). The gate must then fail
+    /// Inject a deliberate bug into the hardened engine (leaselab list mutants). The gate must then fail
     #[cfg(feature = "mutants")]
     #[arg(long, value_name = "MUTANT", value_parser = super::mutants::mutant, conflicts_with = "sanlock")]
     mutant: Option<lease_core::mutants::Mutant>,

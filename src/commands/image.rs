@@ -30,7 +30,7 @@ pub(crate) enum Arguments {
     /// Change or read a resource index, as `sanlock direct` does. No other program may use the image meanwhile
     #[command(after_help = "Exit status: 0 done, 1 refused, 2 misuse.")]
     Index(IndexArguments),
-    /// Make a storage domain of oVirt in a new folder
+    /// Make a storage domain of oVirt in a new directory
     #[command(after_help = crate::help::DONE_OR_MISUSE)]
     Domain(domain::Arguments),
     /// Change or read the leases of oVirt's VMs. No host may use the volume meanwhile
@@ -54,7 +54,7 @@ enum Operation {
     Lookup,
     /// Add an entry for an offset, or with -z remove it. The areas do not change
     Update,
-    /// Create the entries again from the content of the areas
+    /// Rebuild the entries from the content of the areas
     Rebuild,
 }
 
@@ -201,7 +201,7 @@ impl Guard {
             let mut reader = Reader::open(image)?;
             let length = reader.length;
             if length == u64::MAX {
-                return Ok(Some("a packed file or a pipe".to_owned()));
+                return Ok(Some("a compressed file or a pipe".to_owned()));
             }
             let mut read = |offset, size| Ok(reader.read(offset, size)?.to_vec());
             writes.iter().find_map(|written| occupant(written, length, &mut read).transpose()).transpose()

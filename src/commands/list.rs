@@ -36,8 +36,8 @@ pub(crate) struct Arguments {
     markdown: Option<Table>,
 }
 
-const KINDS_AND_WORDS: &str = "List only one kind: recipes, scenarios, worlds, rules, faults, weak-points, mutants, \
-    coverage, procedures or terms. List only the entries that contain each word, in any column of --verbose";
+const KINDS_AND_WORDS: &str = "List only one kind: recipes, scenarios, worlds, invariants, faults, known-bugs, \
+    mutants, coverage, procedures or terms. List only the entries that contain each word, in any column of --verbose";
 
 /// Which entries of a kind are listed, and how.
 #[derive(Args, Debug)]
@@ -45,7 +45,7 @@ pub(crate) struct Filter {
     /// List only the entries that contain each word, in any column of --verbose
     #[arg(value_name = "WORD")]
     words: Vec<String>,
-    /// Show all columns, such as the expected verdicts, and cut no text
+    /// Show all columns, such as the expected verdicts, and do not truncate text
     #[arg(short, long)]
     verbose: bool,
     #[command(flatten)]
@@ -63,9 +63,9 @@ enum Table {
     Vms,
     /// Messages and result codes, and what they mean
     Messages,
-    /// The excuses for which a check does not judge something
+    /// The exemptions: what the checks skip, and why
     Excuses,
-    /// What can become of an I/O
+    /// The possible outcomes of an I/O
     IoFaults,
     /// What sanlock does wrong, and what helps
     WeakPoints,
@@ -73,15 +73,15 @@ enum Table {
     Confirmed,
     /// All findings with two owners or two writers, with their conditions and evidence
     Findings,
-    /// What an operator should do about the weak points
+    /// What an operator should do about the known bugs
     Advice,
-    /// The findings in which two hosts write to one volume
+    /// Remedies for the findings in which two hosts write to one volume
     TwoWriters,
     /// All procedures for shared LVM
     Procedures,
     /// The settings of hosts, and where each counts
     Settings,
-    /// All weak points, each with its switch
+    /// All known bugs, each with its switch
     Behaviours,
     /// Every table, key, fault and event of scenario files
     ScenarioFormat,
@@ -424,16 +424,14 @@ fn caption(kind: Kind) -> &'static str {
         Kind::Scenario => {
             "A scenario describes a cluster and what goes wrong in it. `leaselab simulate NAME` runs one of these."
         }
-        Kind::World => "A world is a cluster so small that `leaselab check NAME` can try every order of its events.",
-        Kind::Property => "leaselab checks these rules in its runs, and names a broken one by its id.",
-        Kind::Fault => "These are the failures that a scenario file can ask for, each as [faults.NAME].",
+        Kind::World => "A world is a cluster so small that `leaselab check NAME` can try every interleaving.",
+        Kind::Property => "leaselab checks these invariants in its runs, and names a violated one by its id.",
+        Kind::Fault => "These are the faults that a scenario file can inject, each as [faults.NAME].",
         Kind::Behaviour => {
-            "A weak point is a flaw of sanlock or of a program around it. `leaselab simulate SCENARIO --with NAME` \
-             simulates its fix."
+            "These are the known bugs in sanlock and related programs. `leaselab simulate SCENARIO --with NAME` \
+             simulates the fix for one."
         }
-        Kind::Mutant => {
-            "A mutant is a bug that is put into the simulated sanlock on purpose, to test leaselab's checks."
-        }
+        Kind::Mutant => "A mutant is a deliberate bug in the simulated sanlock, used to test leaselab's checks.",
         Kind::CoverageMark => "A coverage mark names a rare situation. leaselab counts how often its runs reach each.",
         Kind::Procedure => "A procedure is a list of commands for hosts that share an LVM volume group.",
         Kind::Term => "These are the words that leaselab and its manual use.",
@@ -445,7 +443,7 @@ fn usage(kind: Kind) -> &'static str {
     match kind {
         Kind::Recipe => "each is a template for a scenario file; to write one: leaselab scenario new NAME -o my.toml",
         Kind::Scenario => "to simulate one: leaselab simulate NAME",
-        Kind::World => "each is a small cluster; to try every order of its events: leaselab check NAME",
+        Kind::World => "each is a small cluster; to try every interleaving: leaselab check NAME",
         _ => "to read more about one: leaselab explain NAME",
     }
 }
@@ -536,6 +534,6 @@ const WORLDS: &[&str] =
     &["WORLD ", "FAULT_MODEL ", "SEARCH ", "STATES", "hardened ", "sanlock_3_8_5 ", "without_leases ", "WHAT HAPPENS "];
 const PROPERTIES: &[&str] = &["RULE ", "VIOLATION ", "WHAT MUST HOLD "];
 const FAULTS: &[&str] = &["FAULT ", "FAULT_MODEL ", "TRIGGER ", "WHAT HAPPENS "];
-const BEHAVIOURS: &[&str] = &["BEHAVIOUR ", "sanlock_3_8_5 ", "hardened ", "WEAK POINT "];
+const BEHAVIOURS: &[&str] = &["BEHAVIOUR ", "sanlock_3_8_5 ", "hardened ", "KNOWN BUG "];
 const PROCEDURES: &[&str] = &["PROCEDURE ", "RELEASES ", "PURPOSE "];
 const MUTANTS: &[&str] = &["MUTANT ", "EXPECTED ", "PLACE ", "WHAT IS BROKEN "];

@@ -68,12 +68,12 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         });
     screen.prose(&answers.collect::<Vec<_>>().join("\n"))?;
     let parts = counted(files.len() as u64, "result file");
-    screen.prose(&format!("This answer sums up the runs in {parts}.\n"))?;
+    screen.prose(&format!("This output summarises the runs in {parts}.\n"))?;
     screen.prose(&reports::tested::lines(&scope.tested))?;
     if scope.options_unknown {
         screen.prose(
-            "These parts are of 0.3.0 or earlier, and do not record --property. If they were run with it, no other \
-             rule was checked.\n",
+            "These parts are from 0.3.0 or earlier, and do not record --property. If they were run with it, no other \
+             invariant was checked.\n",
         )?;
     }
     scope::print_finished(&scope.finished, judged.iter().any(|result| result.guided.is_some()), screen)?;
@@ -91,7 +91,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 fn text_without_run(judged: &CheckResult, profile: ProfileName, scope: &Scope, options: &PartOptions) -> String {
     let (mut headline, harm) = HarmIn::find(&scope.harm, judged).opening(judged, options.wanted());
     if scope.options_unknown && (judged.verdict, judged.standing) == (CampaignVerdict::Holds, Expectation::Expected) {
-        headline = format!("The rules that these parts checked were not broken in {}", counted(judged.runs(), "run"));
+        headline =
+            format!("The invariants that these parts checked were not violated in {}", counted(judged.runs(), "run"));
     }
     let mut text = format!("{headline}.\n{}{harm}", outcome::engine_line(profile, judged.sanlock.as_deref()));
     let excused = scope.excused.iter().filter(|excused| excused.scenario == judged.scenario);

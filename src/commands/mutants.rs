@@ -35,7 +35,8 @@ pub(crate) struct Arguments {
     #[arg(value_name = "MUTANT")]
     #[arg(value_parser = mutant)]
     mutants: Vec<Mutant>,
-    /// Run the mutants in these scenarios: files, folders or names of the catalogue; by default in the whole catalogue
+    /// Run the mutants in these scenarios: files, directories or built-in scenario names; by default in the whole
+    /// catalogue
     #[arg(long = "in", value_name = "SCENARIO")]
     scenarios: Vec<String>,
     /// Number of campaigns for each mutant that is caught
@@ -52,10 +53,10 @@ pub(crate) struct Arguments {
     /// Run only seeds, without model checking
     #[arg(long)]
     no_worlds: bool,
-    /// Ignore all rules. The command must then catch no mutant, and fail: this is a self-test
+    /// Self-test: disable all invariants. The command must then catch no mutant, and fail
     #[arg(long = "no-checks", alias = "blind")]
     blind: bool,
-    /// Write a shrunk trace of each caught mutant into this folder, from the shortest run that caught it
+    /// Write a shrunk trace of each caught mutant into this directory, from the shortest run that caught it
     #[arg(long = "trace", alias = "traces", value_name = "DIR")]
     traces: Option<PathBuf>,
     /// Time limit for shrinking a trace. By default, the limit is a fixed amount of work
@@ -160,7 +161,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if let Some(folder) = &arguments.traces
         && !folder.is_dir()
     {
-        return Err(Misuse::new(format_args!("--trace: expected a folder, found {}", folder.display())));
+        return Err(Misuse::new(format_args!("--trace: expected a directory, found {}", folder.display())));
     }
     interrupt::listen();
     let watch = Stopwatch::start();
@@ -409,10 +410,10 @@ impl Hunt<'_> {
     }
 }
 
-const LEGEND: &str = "\
-    A mutant is a deliberate bug in the lease code. Each row names the rule that caught it, the search \
-    in which that happened, and how many runs (seeds) and seconds were enough in 50% and in 90% of the attempts. If a \
-    mutant survives without a reason, leaselab would miss such a bug, and needs a further scenario or rule.\n\n";
+const LEGEND: &str = "A mutant is a deliberate bug in the lease code. Each row names the invariant that caught it, \
+    the search in which that happened, and how many runs (seeds) and seconds were enough in 50% and in 90% of the \
+    attempts. If a mutant survives without a reason, leaselab would miss such a bug, and needs a further scenario or \
+    invariant.\n\n";
 
 const HEADING: [&str; 8] = [
     "MUTANT ",

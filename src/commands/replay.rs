@@ -22,18 +22,18 @@ use std::path::PathBuf;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
-    /// The trace, or the page of a run
+    /// The trace, or the HTML report of a run
     #[arg(value_name = "TRACE")]
     trace: PathBuf,
-    /// Use the trace as a regression test. With holds, the exit status is 1 while the trace's violation happens,
-    /// and 0 after its fix. By default, the result that the trace states is expected
+    /// Use the trace as a regression test. With holds, the exit status is 1 while the trace's violation happens, and 0
+    /// after its fix. By default, expect the recorded result
     #[arg(long, value_name = "RESULT", conflicts_with_all = ["strict", "at", "from", "to"])]
     expect: Option<retest::Expect>,
-    /// Repeat the run under this profile instead of the recorded one: sanlock_3_8_5, sanlock_5_1, hardened or
+    /// Replay the run under this profile instead of the recorded one: sanlock_3_8_5, sanlock_5_1, hardened or
     /// without_leases
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>, conflicts_with_all = ["strict", "at", "from", "to"])]
     profile: Option<ProfileName>,
-    /// Require that the replay gives exactly the same text, and show the first line that differs
+    /// Require that the replay reproduces the trace's text exactly, and show the first line that differs
     #[arg(long)]
     strict: bool,
     /// Show the state of all hosts and disks at this moment: 3:33, or seconds
@@ -161,7 +161,7 @@ fn print_replay(
     screen.prose(&format!("The replay {comparison}.\n"))?;
     if found != Claim::Holds && arguments.trace.extension().is_some_and(|extension| extension == "trace") {
         let (file, programs) = (quoted(&arguments.trace.to_string_lossy()), arguments.real.given());
-        screen.prose(&format!("For a page with the cause and what helps: leaselab report {file}{programs}\n"))?;
+        screen.prose(&format!("For an HTML report with the cause and remedies: leaselab report {file}{programs}\n"))?;
     }
     screen.prose(&format!("{} ({}), seed {}\n", shown(&head.scenario.name), head.profile, head.seed))?;
     screen.lines(&format!("expected: {}\nfound: {replayed}\n", head.verdict))?;

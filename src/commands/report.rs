@@ -19,10 +19,10 @@ pub(crate) struct Arguments {
     /// The trace of the run
     #[arg(value_name = "TRACE")]
     trace: PathBuf,
-    /// Another trace. The page then shows both runs side by side, and where they begin to differ
+    /// A second trace. The report then shows both runs side by side, and where they diverge
     #[arg(value_name = "OTHER")]
     other: Option<PathBuf>,
-    /// Where to write the page; by default to TRACE.html in the current folder
+    /// Where to write the HTML report; by default to TRACE.html in the current directory
     #[arg(short = 'o', long, value_name = "FILE")]
     output: Option<PathBuf>,
     /// Replace all names, and leave out all comments
@@ -31,7 +31,7 @@ pub(crate) struct Arguments {
     /// Also write the timeline for Perfetto (https://ui.perfetto.dev)
     #[arg(long, value_name = "FILE", value_parser = crate::arguments::named_path())]
     perfetto: Option<PathBuf>,
-    /// The file with the page's simulator (WebAssembly), if it is not installed with the program
+    /// The file with the WebAssembly simulator, if it is not installed with the program
     #[arg(long, value_name = "FILE")]
     engine: Option<PathBuf>,
     #[command(flatten)]
@@ -85,8 +85,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let again = format!("leaselab replay {}", file.map_or("TRACE".to_owned(), |file| quoted(&file.to_string_lossy())));
     let programs = arguments.real.given();
     let again = again + if arguments.anonymise && real.is_some() { " --sanlock PATH" } else { &programs };
-    let doubt = runs.iter().find_map(|run| doubt_about(*run).transpose()).transpose()?;
-    output.write_text(&page_with(runs[0], explorer, &About { doubt, ..About::new(&again) })?)?;
+    let doubt = doubt_about(runs[0])?;
+    let doubt_about_other = runs.get(1).map_or(Ok(None), |other| doubt_about(*other))?;
+    output.write_text(&page_with(runs[0], explorer, &About { doubt, doubt_about_other, ..About::new(&again) })?)?;
     screen.say(&format!("Page: {}\n", output.path().display()))?;
     if !is_standard_output(output.path()) {
         screen.prose("Open it in a web browser to see what happened in the run. It needs no other file.\n")?;

@@ -46,14 +46,14 @@ pub(crate) enum Arguments {
     volume.\n\nExit status: 0 done, 2 misuse, 3 a disk has an unknown format."
 )]
 pub(crate) struct Import {
-    /// Files, or folders of them. HOST=FILE says from which host a file is; otherwise the part of its name before the
-    /// first dot does
+    /// Files, or directories of them. HOST=FILE names a file's host; by default, the host is the file name up to the
+    /// first dot
     #[arg(value_name = "[HOST=]FILE", required_unless_present = "from_image")]
     files: Vec<String>,
     /// The host of all files that are given without HOST=
     #[arg(long, value_name = "HOST")]
     host: Option<String>,
-    /// A raw copy of a lease disk, as dd makes it, its `sanlock direct dump`, or the folder of a storage domain. It
+    /// A raw copy of a lease disk, as dd makes it, its `sanlock direct dump`, or the directory of a storage domain. It
     /// adds host ids, versions and owners that no other file contains; may be repeated
     #[arg(long, value_name = "DISK")]
     from_image: Vec<PathBuf>,
@@ -66,7 +66,7 @@ pub(crate) struct Import {
     /// Where to write the scenario; by default to standard output, unless --report is given
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Also simulate the incident, and write a page about it: which VMs were down, why, and what would have helped
+    /// Also simulate the incident, and write an HTML report: which VMs were down, why, and what would have helped
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     #[command(flatten)]

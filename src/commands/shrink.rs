@@ -31,7 +31,7 @@ pub(crate) struct Arguments {
     /// Stop after this time (60s, 5m) with the shortest trace so far. By default, the limit is a fixed amount of work
     #[arg(long, value_name = "D", value_parser = duration)]
     budget: Option<Duration>,
-    /// Accepted as in other commands. Shrinking uses one thread
+    /// Accepted for consistency with other commands. Shrinking uses one thread
     #[arg(short = 'j', long = "jobs", value_name = "N", hide = true)]
     _jobs: Option<NonZeroUsize>,
     #[command(flatten)]
@@ -94,7 +94,7 @@ fn default_output(trace: &Path) -> PathBuf {
 /// Says how much smaller the trace has become.
 fn describe_shrinking(old: &Trace, small: &Trace, shrunk: &Shrunk) -> String {
     let mut text = format!(
-        "The recorded run was cut from {} on {} to {} on {}.",
+        "The recorded run was shrunk from {} on {} to {} on {}.",
         counted(shrunk.actions_before, "event"),
         counted(hosts_used(old) as u64, "host"),
         counted(small.actions, "event"),
@@ -102,13 +102,13 @@ fn describe_shrinking(old: &Trace, small: &Trace, shrunk: &Shrunk) -> String {
     );
     if old.scenario.text != small.scenario.text {
         text += match old.way_of_replay() {
-            Replay::BySeed => " The events alone do not show the failure, so the scenario was cut.",
-            _ => " It is another run with the same bug, from a smaller scenario.",
+            Replay::BySeed => " The events alone do not reproduce the failure, so the scenario was shrunk.",
+            _ => " The result is a different run with the same bug, from a smaller scenario.",
         };
         text += " The new file contains it.";
     }
     if !shrunk.finished {
-        text += " The search stopped early, so a longer --budget may cut more.";
+        text += " The search stopped early, so a longer --budget may shrink it further.";
     }
     text + "\n"
 }
@@ -126,7 +126,7 @@ fn next_commands(path: &Path, programs: &str) -> String {
     let path = path.display().to_string();
     let replay = format!("leaselab replay {}{programs}", quoted(&path));
     let mut text = format!("Trace: {} (the shorter recording)\n", shown(&path));
-    text += &format!("For a page with the cause and what helps: leaselab report {}{programs}\n", quoted(&path));
+    text += &format!("For an HTML report with the cause and remedies: leaselab report {}{programs}\n", quoted(&path));
     text += &format!("To use it as a regression test: {replay} --expect holds\nAgain: {replay}\n");
     text
 }

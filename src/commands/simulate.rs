@@ -53,12 +53,12 @@ const USUAL_EXPEDITIONS: Range<u64> = 0..10;
 #[command(group(ArgGroup::new("extent").args(["seeds", "budget"]).multiple(true)))]
 #[command(group(ArgGroup::new("settings").args(["set", "generated"])))]
 pub(crate) struct Arguments {
-    /// Scenario files, folders or names of the catalogue; by default the whole catalogue
+    /// Scenario files, directories or built-in scenario names; by default the whole catalogue
     #[arg(value_name = "SCENARIO")]
     scenarios: Vec<String>,
-    /// The simulated sanlock, in place of the one that the scenario names under [run]: sanlock_3_8_5, sanlock_5_1, hardened or
-    /// without_leases. If neither names one, your own files run under both hardened and their sanlock, and hardened
-    /// decides the exit status. A single scenario of the catalogue with volume groups runs under its sanlock [default:
+    /// The sanlock to simulate: sanlock_3_8_5, sanlock_5_1, hardened or without_leases. Overrides the profile under
+    /// [run]. If no profile is set, your own files run under both hardened and their sanlock release, and hardened
+    /// decides the exit status. A built-in LVM scenario that you name alone runs under its sanlock release [default:
     /// hardened]
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
     profile: Option<ProfileName>,
@@ -70,57 +70,57 @@ pub(crate) struct Arguments {
     generated: generated::GeneratedArguments,
     #[command(flatten)]
     real: RealPrograms,
-    /// Put a deliberate bug into every engine (leaselab list mutants)
+    /// Inject a deliberate bug into every engine (leaselab list mutants)
     #[cfg(feature = "mutants")]
     #[arg(long, value_name = "MUTANT", value_parser = crate::commands::mutants::mutant, conflicts_with = "sanlock")]
     mutant: Option<Mutant>,
     /// Run only this seed, and describe what happens
     #[arg(long, value_name = "S", conflicts_with_all = ["seeds", "budget"])]
     seed: Option<u64>,
-    /// The seeds to run. B is excluded; a single number N means 0..N. By default, and without --budget: the seeds that
-    /// a scenario names for its expected violations, or 0..100 if it expects none
+    /// The seeds to run. B is excluded; a single number N means 0..N. Without --budget, the default is the seeds that
+    /// the scenario lists for its expected violations, or 0..100 if it expects none
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     seeds: Option<Range<u64>>,
-    /// Search for rare violations: begin faults at the moments that matter, and branch from runs that reach new
-    /// situations. Each of --seeds (by default 0..10) then stands for some hundred runs
+    /// Search for rare violations: inject faults at critical moments, and branch from runs that reach new situations.
+    /// Each seed (by default 0..10) then stands for a few hundred runs
     #[arg(long, conflicts_with_all = ["seed", "count", "root_causes", "each_seed", "blind"])]
     guided: bool,
-    /// With --seed: repeat a run of --guided or --estimate, which print this option
+    /// With --seed: reproduce a run from --guided or --estimate. Their output gives the route
     #[arg(long, value_name = "ROUTE", requires = "seed", value_parser = str::parse::<Route>)]
     route: Option<Route>,
-    /// Estimate the probability of a violation per run, also if it is too rare for plain seeds: split the runs of
-    /// --seeds (by default 0..1000) whenever they come near one
+    /// Estimate the probability of a violation per run, even one too rare for plain seeds. Each run of --seeds (by
+    /// default 0..1000) branches whenever it nears a violation
     #[arg(long, requires = "scenarios", conflicts_with_all = [
         "guided", "generated", "seed", "count", "shard", "sanlock", "root_causes", "trace", "report", "junit", "each_seed", "blind",
     ])]
     estimate: bool,
-    /// Run only part I of N equal parts of the seeds, for one of N computers; `leaselab merge` joins the results.
-    /// Needs --json, and --seeds or --budget. Counts violations, as --count does
+    /// Split the seeds into N equal shards, and run only shard I; `leaselab merge` joins the results. Needs --json, and
+    /// --seeds or --budget. Counts violations, as --count does
     #[arg(long, value_name = "I/N", requires_all = ["extent", "json"], conflicts_with = "sanlock")]
     shard: Option<Shard>,
-    /// Search only for violations of this rule (I-EX), and ignore those of others. Without --seeds, begin with the
-    /// seed that the scenario names for it
+    /// Check only this invariant, such as I-EX. Without --seeds, begin with the seed that the scenario names for it
     #[arg(long, value_name = "PROPERTY", value_parser = property)]
     property: Option<Property>,
-    /// Count the seeds with a violation instead of stopping at the first one; a seed counts for the rule that it
-    /// violates first
+    /// Count the seeds with a violation instead of stopping at the first one; a seed counts towards the invariant that
+    /// it violates first
     #[arg(long, conflicts_with = "seed")]
     count: bool,
     #[command(flatten)]
     jobs: Jobs,
-    /// Stop after this time (60s, 5m); without --seeds, run as many seeds as possible until then. A run that has
-    /// begun gets one more second
+    /// Stop after this time (60s, 5m); without --seeds, run as many seeds as possible until then. A run in progress
+    /// gets one more second
     #[arg(long, value_name = "D", value_parser = duration)]
     budget: Option<Duration>,
-    /// Write the trace of a violation, or of the single seed: to a file, or to SCENARIO-SEED.trace in a folder (by
+    /// Write the trace of a violation, or of the single seed: to a file, or to SCENARIO-SEED.trace in a directory (by
     /// default the current one)
     #[arg(long, value_name = "FILE", num_args = 0..=1, default_missing_value = ".")]
     trace: Option<PathBuf>,
-    /// Write a page about the violation, the single seed or the verdict: to a file, or to SCENARIO-SEED.html in a folder, with
-    /// an index of all verdicts. A new name without an extension is a folder
+    /// Write an HTML report of the violation, the single seed or the verdict: to a file, or to SCENARIO-SEED.html in a
+    /// directory, with an index of all verdicts. A path that does not exist and has no extension is created as a
+    /// directory
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
-    /// Write the leases on the disk at the end as a raw image (one scenario, one seed)
+    /// Write the final lease disk as a raw image (one scenario, one seed)
     #[arg(long, value_name = "FILE", requires = "seed", value_parser = crate::arguments::named_path())]
     keep_image: Option<PathBuf>,
     #[command(flatten)]
@@ -130,7 +130,7 @@ pub(crate) struct Arguments {
     /// With --json: add the result of each seed
     #[arg(long, requires = "json")]
     each_seed: bool,
-    /// Ignore all rules. The command must then fail: this is a self-test
+    /// Self-test: disable all invariants. The command must then fail
     #[arg(long = "no-checks", alias = "blind", conflicts_with = "seed")]
     blind: bool,
     #[command(flatten)]
@@ -406,7 +406,7 @@ fn failure(finished: &Finished<'_>, options: &CampaignOptions, invocation: &Invo
 /// Writes the image of the single run, and prints its path, or why there is none.
 fn keep_image(finished: &Finished<'_>, image: &Destination, screen: &mut Screen) -> Result<(), Misuse> {
     let Some(described) = finished.run.as_ref().filter(|_| finished.judged.counts.seeds > 0) else {
-        return screen.say("No image is written of a run that was interrupted.\n");
+        return screen.say("No image is written for an interrupted run.\n");
     };
     match image::write(&described.run, image) {
         Ok(()) => screen.say(&format!("Image: {}\n", image.path().display()))?,

@@ -28,7 +28,7 @@ pub(crate) struct Arguments {
     /// The trace
     #[arg(value_name = "TRACE")]
     trace: PathBuf,
-    /// The host whose daemon is asked
+    /// The host whose daemon to query
     #[arg(long, value_name = "HOST")]
     host: String,
     /// The moment: 3:33, or seconds

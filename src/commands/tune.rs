@@ -37,27 +37,27 @@ use tune::statement::Statement;
 #[derive(Args, Debug)]
 #[command(
     after_help = "io_timeout is how long sanlock waits for one I/O. tune tries each whole second up to 60. It lowers \
-    an io_timeout only if a file shows how fast the storage is. With --product and --storage, it tests its advice in a \
-    simulation of that cluster, and prints only that cluster's settings and steps. A failover needs several hosts, so \
-    simulations have three unless --hosts says otherwise.\n\n\
-    Exit status: 0 there is a recommendation, or the comparison that --leases or --lvm asks for, 1 no io_timeout can \
-    be recommended or none is safe, a failure was no outage, or no_path_retry can reset hosts, 2 misuse, or nothing in \
-    the files was understood, 3 the files cannot show whether there were outages."
+    an io_timeout only if a file shows how fast the storage is. With --product and --storage, it tests its advice in \
+    a simulation of that cluster, and prints only that cluster's settings and steps. A failover needs several hosts, \
+    so simulations have three unless --hosts says otherwise.\n\nExit status: 0 there is a recommendation, or the \
+    comparison requested by --leases or --lvm; 1 no io_timeout can be recommended or none is safe, a failure was not \
+    an outage, or no_path_retry can reset hosts; 2 misuse, or nothing in the files was understood; 3 the files \
+    cannot show whether there were outages."
 )]
 pub(crate) struct Arguments {
-    /// sanlock.log, vdsm.log, the system's log or journal, output of `sanlock client renewal`: plain, packed, rotated
-    /// or pasted, of any number of hosts; folders; - is standard input
+    /// sanlock.log, vdsm.log, the system's log or journal, output of `sanlock client renewal`: plain, compressed,
+    /// rotated or pasted, from any number of hosts; directories; - is standard input
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
-    /// How long each log was kept, if it is silent while all is well: 12h, 30d, 2y
+    /// The period that each log covers, if it is silent while all is well: 12h, 30d, 2y
     #[arg(long, value_name = "D", value_parser = period)]
     observed: Option<Duration>,
     /// The outage that the hosts must survive, such as 90s; with --storage, tune adds the time to reconnect. With
     /// --outages also 10s..100s, exponential:20s or lognormal:8s:1 (median and spread)
     #[arg(long, alias = "outage", value_name = "LENGTH")]
     length: Option<Length>,
-    /// Write a file with which `leaselab gate` tests the recommended settings: in this outage, which must do no harm,
-    /// and in a longer one, which must reset no host
+    /// Write a scenario for `leaselab gate` that tests the recommended settings. The given outage must do no harm, and
+    /// a longer one must reset no host
     #[arg(long, value_name = "FILE")]
     scenario: Option<PathBuf>,
     /// The number of such outages per host and year. The advice then accepts a rare loss (--accept)
@@ -66,18 +66,18 @@ pub(crate) struct Arguments {
     /// How often per year a host may lose its lease, which kills all clients that use the lease
     #[arg(long, value_name = "N", default_value_t = 0.1)]
     accept: f64,
-    /// The fire timeout of the watchdogs, in seconds, in place of the one that the logs state [default: 60]
+    /// The watchdog timeout in seconds; overrides the value in the logs [default: 60]
     #[arg(long, value_name = "SECONDS", value_parser = seconds::<u16>(tune::advice::WATCHDOG_MIN.into()..=600))]
     watchdog: Option<u16>,
-    /// The io_timeout that the hosts have today; by default what the logs state, or else 10
+    /// The hosts' current io_timeout; by default what the logs state, or else 10
     #[arg(long, alias = "sanlock-timeout", value_name = "SECONDS", value_parser = seconds::<u32>(1..=255))]
     io_timeout: Option<u32>,
-    /// multipath's no_path_retry, to see whether it fits: a number, fail or queue
+    /// multipath's no_path_retry, to check against the io_timeout: a number, fail or queue
     #[arg(long, value_name = "N")]
     no_path_retry: Option<Retries>,
     #[command(flatten)]
     cluster: StatedCluster,
-    /// The number of your hosts. Totals per year are for so many hosts [default: 1]
+    /// The number of hosts, also used for yearly totals [default: 1]
     #[arg(long, value_name = "N")]
     hosts: Option<u32>,
     /// The number of storage domains with leases on each host; each may fail separately
@@ -93,8 +93,9 @@ pub(crate) struct Arguments {
     /// a timeout
     #[arg(long)]
     leases: bool,
-    /// Answer for shared LVM, as Incus uses it. With logs or --outages, also say whether fencing is worth it; --verbose
-    /// compares the choices of `vgchange --setlockargs`. Logs that show only LVM's locks get LVM's settings anyway
+    /// Give advice for shared LVM, as Incus uses it. With logs or --outages, also say whether fencing is worth it;
+    /// --verbose compares the choices of `vgchange --setlockargs`. Logs that show only LVM's locks get LVM's settings
+    /// anyway
     #[arg(long)]
     lvm: bool,
     #[command(flatten)]
@@ -105,10 +106,10 @@ pub(crate) struct Arguments {
     /// Write the table as CSV
     #[arg(long, value_name = "FILE")]
     csv: Option<PathBuf>,
-    /// Write the answer as JSON
+    /// Write the result as JSON
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
-    /// Write the answer as a page with plots
+    /// Write an HTML report with plots
     #[arg(long = "report", alias = "page", value_name = "FILE")]
     page: Option<PathBuf>,
     #[command(flatten)]

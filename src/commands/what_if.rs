@@ -41,35 +41,36 @@ const OUTAGE_MAX: Duration = Duration::from_secs(1_000_000);
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
-    /// A scenario file, also an imported one, or a name of the catalogue. A sweep takes several, or a directory
+    /// A scenario file (written or imported), or a built-in scenario name. A sweep takes several, or a directory
     #[arg(value_name = "SCENARIO", required = true)]
     scenarios: Vec<String>,
-    /// One choice of settings: io_timeout, watchdog, kill_grace, no_path_retry, leases (classic or caw), timeout (true
-    /// or false), lease=true and resume for VMs, or any key of the manager. For volume groups also lvm (the release), sanlock-timeout (the
-    /// io_timeout), lock_args (such as persist,notimeout, or default), kill_command, kill_command_takes and adopt.
-    /// For faults: latency, sector, mix, or the name of a fault with its rate, as in torn=10 or power-loss=2min.
-    /// Repeat the option for each choice. A single choice is compared with the scenario as it is
+    /// One configuration to compare. The keys are io_timeout, watchdog, kill_grace, no_path_retry, leases (classic or
+    /// caw), timeout (true or false), lease=true and resume for VMs, or any key of the manager. For volume groups also
+    /// lvm (the release), sanlock-timeout (the io_timeout), lock_args (such as persist,notimeout, or default),
+    /// kill_command, kill_command_takes and adopt. For faults: latency, sector, mix, or the name of a fault with its
+    /// rate, as in torn=10 or power-loss=2min. Repeat the option for each configuration. A single one is compared with
+    /// the unchanged scenario
     #[arg(long, value_name = "KEY=VALUE,...", required_unless_present = "sweep")]
     set: Vec<Settings>,
-    /// Try each value of one setting, or of outage, which is the length of the outages: io_timeout=5..30, with a step
-    /// as in outage=30s..3min:10s, or a list as in no_path_retry=4,16,64. B is included. One --set may give all of
-    /// them further settings. Repeat the option for a grid of two settings
+    /// Try each value of one setting, or of the outage length (outage). Give an inclusive range (io_timeout=5..30), a
+    /// range with a step (outage=30s..3min:10s), or a list (no_path_retry=4,16,64). One --set may add settings to all
+    /// runs. Repeat the option for a grid of two settings
     #[arg(long, value_name = "KEY=A..B")]
     sweep: Vec<values::Values>,
-    /// Let each outage of the scenario last this long, such as 143s
+    /// Set the length of each outage in the scenario, such as 143s
     #[arg(long, alias = "length", value_name = "D", value_parser = duration)]
     outage: Option<Duration>,
-    /// The runs to make with each choice, by their numbers (seeds). B is excluded; a single number N means 0..N.
-    /// A sweep has 200 by default, 40 if its files have limits, and 10 in a grid [default: 0..1000]
+    /// The seeds to run for each configuration. B is excluded; a single number N means 0..N. A sweep runs 200 seeds by
+    /// default, 40 if its files set limits, and 10 in a grid [default: 0..1000]
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     seeds: Option<Range<u64>>,
-    /// The simulated sanlock, in place of the one that the scenario names under [run]. A choice that needs sanlock 5
-    /// selects sanlock_5_1 [default: sanlock_3_8_5]
+    /// The sanlock to simulate; overrides the profile under [run]. A configuration that needs sanlock 5 selects
+    /// sanlock_5_1 [default: sanlock_3_8_5]
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>)]
     profile: Option<ProfileName>,
     #[command(flatten)]
     jobs: Jobs,
-    /// Add confidence intervals, further figures, each VM's downtime, and the known flaws of each kind of lease
+    /// Add confidence intervals, further figures, each VM's downtime, and the known bugs of each kind of lease
     #[arg(short, long)]
     verbose: bool,
     /// Write the figures as JSON (format leaselab-what-if or leaselab-sweep, version 1)
@@ -78,7 +79,7 @@ pub(crate) struct Arguments {
     /// Write the figures of a sweep as CSV
     #[arg(long, value_name = "FILE", requires = "sweep")]
     csv: Option<PathBuf>,
-    /// Write the figures as a page
+    /// Write the figures as an HTML report
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     #[command(flatten)]

@@ -23,14 +23,14 @@ use std::path::Path;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
-    /// Scenario files, folders or names of built-in scenarios; by default all of scenarios/catalog
+    /// Scenario files, directories or names of built-in scenarios; by default all of scenarios/catalog
     #[arg(value_name = "SCENARIO")]
     scenarios: Vec<String>,
-    /// The seeds (numbers of the runs) to try, by default 0..400. B is excluded; a single number N means 0..N
+    /// The seeds to try, by default 0..400. B is excluded; a single number N means 0..N
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     seeds: Option<Range<u64>>,
-    /// Only update stale seeds and state counts, by default from the seeds 0..4000. Accept no further violation, and
-    /// fail if an expected one is lost
+    /// Only update stale seeds and state counts, by default from the seeds 0..4000. Accept no new violation, and fail
+    /// if an expected one is no longer found
     #[arg(long)]
     renew: bool,
     #[command(flatten)]
@@ -100,7 +100,7 @@ fn accept(scenarios: Vec<Scenario>, arguments: &Arguments, screen: &mut Screen) 
             };
             drop(progress);
             if !found.complete {
-                screen.prose("The search was interrupted, and has changed no further file.\n")?;
+                screen.prose("The search was interrupted. No further file was changed.\n")?;
                 return Ok(3);
             }
             if let Some((seed, what)) = &found.asserted {
@@ -114,7 +114,7 @@ fn accept(scenarios: Vec<Scenario>, arguments: &Arguments, screen: &mut Screen) 
             }
             has_differed = true;
             if !Path::new(&scenario.file).is_file() {
-                screen.lines(&format!("{title}: {expected}, not written: {} is no file\n", scenario.file))?;
+                screen.lines(&format!("{title}: {expected}, not written: {} is not a file\n", scenario.file))?;
                 continue;
             }
             let text = text_accepting(&scenario, profile, &expected, accepted)?;
@@ -137,18 +137,15 @@ fn accept(scenarios: Vec<Scenario>, arguments: &Arguments, screen: &mut Screen) 
     Ok(u8::from(has_asserted))
 }
 
-const MEANING_OF_ACCEPTING: &str = "\n\
-    This fixes nothing. It only lets `leaselab gate` pass with these known problems, so \
-    read the change under [expect] before you commit it. If a run has such a problem, the gate also accepts what \
-    follows in that run, except another split brain or other forbidden harm. A seed is the number that repeats a run.\n";
+const MEANING_OF_ACCEPTING: &str = "\nThis fixes nothing. It only lets `leaselab gate` pass with these violations, \
+    so review the change under [expect] before you commit it. An accepted violation also covers lesser ones \
+    later in the same run. It does not cover a new split brain or a new kind of harm.\n";
 
-const NOTHING_CHANGED: &str = "\
-    No file was changed. The runs showed no problem to add to the known ones, which a scenario file lists under \
-    [expect], and none to remove.\n";
+const NOTHING_CHANGED: &str = "No file was changed. The runs showed no violation to add under [expect], and none to \
+    remove.\n";
 
-const HARDENED_SKIPPED: &str = "\
-    The repaired sanlock that only leaselab has (hardened) is left out where it is built to survive the \
-    faults, because no file may accept a problem of it there.\n";
+const HARDENED_SKIPPED: &str = "The profile hardened is skipped where it must survive the faults, because no file \
+    may accept a violation by it there.\n";
 
 /// Returns the files and folders that the `words` of the command line name. Without words, that is the catalogue.
 fn files_of(words: &[String]) -> Vec<String> {
@@ -164,12 +161,12 @@ fn files_of(words: &[String]) -> Vec<String> {
 fn change_text(file: &str, profile: ProfileName, found: &Found) -> String {
     let subject = simulated(profile);
     if found.witnesses.is_empty() {
-        return format!("{file} now accepts no problem of {subject}, because these runs showed none.\n");
+        return format!("{file} now accepts no violation by {subject}, because these runs showed none.\n");
     }
-    let mut text = format!("{file} now accepts these problems of {subject}:\n");
+    let mut text = format!("{file} now accepts these violations by {subject}:\n");
     for witness in &found.witnesses {
         let (property, seed) = (witness.property, witness.seed.unwrap_or_default());
-        text += &format!("  {}. The file calls this {property}, and seed {seed} shows it.\n", rule(property).can);
+        text += &format!("  {} ({property}, reproduced by seed {seed}).\n", rule(property).can);
     }
     text
 }
@@ -179,12 +176,15 @@ fn scope_text(accepted: Accepted) -> String {
     let harm = accepted.harm.map(|harm| format!("It accepts only this harm: {}.\n", harm.words().join(", ")));
     let causes = match accepted.causes.map(|causes| (causes, causes.bugs().join(", "))) {
         Some((Causes::Any, _)) => {
-            "No known bug explains all of these split brains. So they are accepted by invariant, and \
-                                   one with a new cause passes, too.\n"
+            "No known bug explains all of these split brains. So the file accepts any violation of that invariant, \
+                                   even one with a new cause.\n"
                 .to_owned()
         }
         Some((_, bugs)) if !bugs.is_empty() => {
-            format!("A split brain passes only if it needs one of these known bugs (leaselab explain NAME): {bugs}.\n")
+            format!(
+                "A split brain passes only if it depends on one of these known bugs: {bugs}. See `leaselab \
+                 explain NAME`.\n"
+            )
         }
         _ => String::new(),
     };

@@ -86,8 +86,8 @@ pub(crate) fn print_advice(
     }
     if detail.verbose && !remedies.weak_points().is_empty() {
         let names = remedies.weak_points().iter().map(|point| point.behaviour).collect::<Vec<_>>().join(", ");
-        let text = format!("leaselab calls them weak points: {names}. `leaselab explain NAME` describes one.");
-        paragraph("The names of the flaws", &text, screen)?;
+        let text = format!("leaselab calls them {names}. `leaselab explain NAME` describes one.");
+        paragraph("The names of the known bugs", &text, screen)?;
     }
     Ok(())
 }
@@ -106,12 +106,12 @@ fn without_search(scenario: &Scenario, account: &Account) -> Option<&'static str
     }
     if account.is_incident {
         let has_harm = account.finding.severity != Severity::Good;
-        let text = "To see what would have helped, let `--report FILE` write a page about this incident.";
+        let text = "To see what would have helped, add `--report FILE` for an HTML report of this incident.";
         return if has_harm { Some(text) } else { None };
     }
     match account.verdict {
         Verdict::Violated(_) if !is_worth_runs(scenario, account) => {
-            Some("Add `--report FILE` for a page that looks for the cause and a cure.")
+            Some("Add `--report FILE` for an HTML report that looks for a cause and a fix.")
         }
         Verdict::Holds if account.finding.severity == Severity::Warning && !account.downtimes.is_empty() => {
             Some("If you cannot accept this downtime, `leaselab what-if` shows whether other settings shorten it.")

@@ -54,7 +54,7 @@ impl Content<'_> {
     fn words(self) -> Option<&'static str> {
         Some(match self {
             Content::Trace => "trace",
-            Content::Page => "page of leaselab",
+            Content::Page => "leaselab HTML report",
             Content::Json => "JSON file of leaselab",
             Content::Junit => "JUnit file of leaselab",
             Content::Csv => "CSV file of leaselab",

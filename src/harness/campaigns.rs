@@ -570,9 +570,8 @@ impl<'a> Series<'a> {
         self.stopped = self.stopped.or(summary.stopped);
         self.digest = self.digest.wrapping_add(summary.digest);
         self.counts.add(&Counts::of(self.subject.scenario, &summary));
-        let describe = |run: Unrepeatable| {
-            format!("seed {} did not go the same way when it was run again: {}", run.seed, run.first_divergence)
-        };
+        let describe =
+            |run: Unrepeatable| format!("seed {} diverged when it was rerun: {}", run.seed, run.first_divergence);
         self.unrepeatable = self.unrepeatable.take().or(summary.nondeterministic.map(describe));
         // For each property, keep the first violating run, and add up the violating seeds.
         for (property, seeds) in summary.violating {

@@ -2,7 +2,7 @@
 //! its state counts. The violations that the file expects never change here.
 
 use super::check::{self, SearchOptions};
-use super::gate::minimum::{GROWTH_MAX, WORLDS_MEMORY};
+use super::gate::options::{GROWTH_MAX, WORLDS_MEMORY};
 use super::supervisor::{Supervisor, Update};
 use crate::misuse::Misuse;
 use model::history::Property;

@@ -62,7 +62,8 @@ pub(crate) fn run(trace: &Trace, engine: &EngineUnderTest, supervisor: &dyn Supe
         warnings.push(format!("The recorded steps no longer fit the engine. leaselab searched {searched} again, and did not find that failure."));
         warnings.extend(others.iter().map(|other| format!("Warning: that search found another failure: {other}.")));
     } else if retest.is_outdated && retest.run.verdict != Claim::Holds {
-        warnings.push("The recorded steps no longer fit the engine, but another run has the failure.".to_owned());
+        warnings
+            .push("The recorded steps no longer fit the engine, but another run reproduces the failure.".to_owned());
         if let (Claim::Violated(property), None) = (trace.verdict, trace.symptom()) {
             warnings.push(format!("The trace names no symptom, so any violation of {property} counts."));
         }

@@ -10,7 +10,7 @@ use crate::harness::supervisor::{Supervisor, Update};
 use model::history::Property;
 use reports::account::rule;
 use reports::results::{CheckResult, Expectation, ViolatedProperty};
-use reports::verdict::CampaignFacts;
+use reports::verdict::{self, CampaignFacts, is_user_failure};
 use scenarios::{Case, Expected, RunReport, RunRequest, Study};
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -159,8 +159,10 @@ fn search_guided(
     let wanted = if subject.scenario.lvm.is_empty() { Property::Exclusion } else { Property::ActiveVolume };
     let options = CampaignOptions { property: Some(wanted), guided: true, count: false, seeds, ..options.clone() };
     let further = campaigns::run(&[subject], &options, supervisor).remove(0).result;
-    let Some(found) =
-        further.violations.iter().find(|found| found.is_split_brain() || found.is_own_failure() || found.is_of_user())
+    let Some(found) = further
+        .violations
+        .iter()
+        .find(|found| verdict::is_split_brain(found) || found.is_own_failure() || is_user_failure(found))
     else {
         return Some(further.runs());
     };

@@ -229,8 +229,8 @@ impl Cluster<'_> {
         let resource = known(view::lease_named(driver.run().world.setup(), lease))?;
         if !driver.run().world.is_up(index) {
             return Err(Error::mistake(format_args!(
-                "expected a host that is up for a request about {lease}, found that {host} is down. \
-                 Wait until the view says that it has_joined, also when a run begins"
+                "expected a host that is up for a request about {lease}, found that {host} is down. Wait until the \
+                 view says that it has_joined, even at the start of a run"
             )));
         }
         if driver.has_open_request(index, resource) {

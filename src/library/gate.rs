@@ -5,7 +5,8 @@ use super::{Error, Report, Source};
 use crate::View;
 use crate::arguments::cores;
 use crate::harness::canary;
-use crate::harness::gate::minimum::{self, GateOptions};
+use crate::harness::gate::minimum;
+use crate::harness::gate::options::GateOptions;
 use crate::harness::gate::plan::{Depth, Selection};
 use crate::harness::gate::regressions::{Inputs, Regression};
 use crate::harness::supervisor::Unattended;
@@ -19,8 +20,8 @@ use scenarios::ProfileName;
 use scenarios::origin::with_invariants;
 use std::ops::Range;
 
-const NOT_IN_WORLDS: &str = "Model checking did not check your invariants. It merges states that only the built-in ones \
-    cannot tell apart, so it could miss a violation of yours.";
+const NOT_IN_WORLDS: &str = "Model checking did not check your invariants. It merges states that are equivalent for \
+    the built-in invariants, so it could miss a violation of yours.";
 
 /// Tests all that some scenarios say, as `leaselab gate` does. It simulates many seeds under each profile that a scenario
 /// is about, searches a scenario with `[check]`, and repeats a trace. The result is the same on every computer.

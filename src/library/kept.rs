@@ -40,7 +40,7 @@ pub(super) fn shrink_and_write(trace: &Trace) -> (Option<Trace>, String) {
         text += &format!("Shrunk to {}: {}\n", counted(shrunk.actions, "event"), write(&shrunk, &file));
         shrunk
     });
-    (shrunk, text + &format!("To draw it: leaselab report {}\n", quoted(&file)))
+    (shrunk, text + &format!("For an HTML report: leaselab report {}\n", quoted(&file)))
 }
 
 fn is_repeated(trace: &Trace) -> bool {

@@ -6,7 +6,7 @@ use crate::arguments::cores;
 use crate::harness::campaigns::Subject;
 use crate::harness::check::{self, FileSubject, SearchOptions};
 use crate::harness::gate::checked::GateCheck;
-use crate::harness::gate::minimum::Findings;
+use crate::harness::gate::findings::Findings;
 use crate::harness::supervisor::Unattended;
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;

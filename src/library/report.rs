@@ -2,9 +2,10 @@
 
 use super::kept;
 use super::source::Given;
-use crate::harness::gate::minimum::Findings;
+use crate::harness::gate::findings::Findings;
 use reports::outcome;
 use reports::results::CheckResult;
+use reports::verdict::has_user_failure;
 use scenarios::{Trace, UserFailure};
 use std::fmt;
 
@@ -31,7 +32,7 @@ impl Report {
         wrong.sort_by_key(|check| (check.is_stale(), outcome::worst_first(&check.judged)));
         let (mut failures, mut shrunk) = (Vec::new(), None);
         let trace = wrong.first().and_then(|worst| worst.trace());
-        let is_of_user = wrong.first().is_some_and(|worst| worst.judged.has_failure_of_user());
+        let is_of_user = wrong.first().is_some_and(|worst| has_user_failure(&worst.judged));
         if let [worst, others @ ..] = &wrong[..] {
             let mut text = worst.failure();
             if let Some(trace) = trace.as_ref().filter(|_| is_of_user && worst.retested.is_none()) {

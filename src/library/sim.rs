@@ -195,7 +195,7 @@ impl Sim {
         let mut text = account.text_with(&described::engine_of(&trace));
         // The trace can only state that the test has led there.
         if verdict.is_own_failure() && trace.lacks_code() {
-            text = format!("{OWN_FAILURE}. This is a bug of leaselab: {}\n", shown(&verdict.to_string()));
+            text = format!("{OWN_FAILURE}. This is a bug in leaselab: {}\n", shown(&verdict.to_string()));
         }
         let mut shrunk = None;
         if self.keeps_traces && trace.actions > 0 {

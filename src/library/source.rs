@@ -91,7 +91,7 @@ impl Given {
                     let read = with_text(scenario, &scenario.text)?;
                     if read != **scenario && Scenario::named(&scenario.name).as_ref() != Some(scenario) {
                         return Err(Misuse::new(format_args!(
-                            "{}: expected a scenario that is as its text says, found changed fields. Change the text instead",
+                            "{}: expected a scenario that matches its text, found changed fields. Edit the text",
                             scenario.file
                         )));
                     }

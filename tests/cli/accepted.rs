@@ -1,7 +1,7 @@
 //! Accepting a known failure must not hide a new one. The files in `tests/data/accepted` are model-made.
 
-use crate::support::{assert_has, assert_misuse, folder, is_wide, json, leaselab_in, read, root, run, unwrapped};
-use std::path::{Path, PathBuf};
+use crate::support::own_file::{again, edit, with_file};
+use crate::support::{assert_has, assert_misuse, is_wide, json, leaselab_in, read, root, run, unwrapped};
 
 const NAMED: &str = "profile = \"sanlock_3_8_5\"\n";
 /// Two owners by `client_gone`, in each seed.
@@ -12,27 +12,6 @@ const RESTART: &str = "\n[[event]]\nafter = 'grant'\nof = 'A'\nhost = 'A'\ndo = 
 
 pub(crate) fn case(name: &str) -> String {
     read(&root().join(format!("tests/data/accepted/{name}.toml")))
-}
-
-/// Returns a new directory with this text as `my.toml`.
-pub(crate) fn with_file(test: &str, text: &str) -> PathBuf {
-    let folder = folder(&format!("accepted-{test}"));
-    std::fs::write(folder.join("my.toml"), text).unwrap();
-    folder
-}
-
-#[track_caller]
-pub(crate) fn edit(folder: &Path, change: impl Fn(&str) -> String) {
-    let (file, old) = (folder.join("my.toml"), read(&folder.join("my.toml")));
-    assert_ne!(change(&old), old);
-    std::fs::write(file, change(&old)).unwrap();
-}
-
-/// Runs the command that a red gate prints, which must fail, too. Returns its headline.
-#[track_caller]
-pub(crate) fn again(folder: &Path, output: &str) -> String {
-    let command = output.lines().find_map(|line| line.strip_prefix("Again: leaselab ")).expect(output);
-    run(folder, &format!("{command} -q"), 1)
 }
 
 #[test]
@@ -53,7 +32,7 @@ fn a_split_brain_after_an_accepted_violation_is_red_in_each_command() {
 fn a_file_without_a_profile_keeps_its_status_until_it_has_the_record() {
     let folder = with_file("lenient", &case("wrong-status").replace(NAMED, ""));
     let text = run(&folder, "gate my.toml --seeds 4..6 --json out.json", 0);
-    assert_has(&text, &["seed 5 has a split brain (I-EX) that [expect] does not list", "a wrong state of another"]);
+    assert_has(&text, &["seed 5 has a split brain (I-EX) that [expect] does not list", "misreport another host"]);
     let tested = &json(&folder.join("out.json"))["tested"][1];
     assert_eq!(tested["accepted"], serde_json::json!({ "runs": 2, "split_brains": 1, "unnamed": [5, "I-EX"] }));
     edit(&folder, |text| text.replace("I-STATUS = 0", "I-STATUS = 0, split_brain_causes = []"));
@@ -64,13 +43,13 @@ fn a_file_without_a_profile_keeps_its_status_until_it_has_the_record() {
 fn a_split_brain_without_a_fix_is_accepted_by_invariant_and_the_gate_says_so() {
     let folder = with_file("no-fix", &case("no-watchdog"));
     run(&folder, "gate my.toml --seeds 2 -q", 1);
-    assert_has(&run(&folder, "expect my.toml --seeds 2", 0), &["Two hosts can own", "accepted by invariant"]);
+    assert_has(&run(&folder, "expect my.toml --seeds 2", 0), &["Two hosts can own", "even one with a new cause"]);
     let text = run(&folder, "gate my.toml --seeds 2", 0);
     assert_has(
         &text,
         &[
             "2 of 2 runs and 1 hard case had an accepted failure, and 2 of the runs had a split brain",
-            "accepted by invariant",
+            "of a listed invariant",
         ],
     );
     edit(&folder, |text| text.replace("I-EX", "I-LV"));
@@ -108,7 +87,7 @@ fn readmes_example_turns_red_with_a_restart_and_an_older_copy_says_that_it_would
 #[test]
 fn an_accepted_kill_does_not_accept_a_reset() {
     let folder = with_file("kinds", &case("kill-then-reset"));
-    assert_has(&run(&folder, "gate my.toml --seeds 2", 0), &["the harm that its seed now shows: kill."]);
+    assert_has(&run(&folder, "gate my.toml --seeds 2", 0), &["harm its seed currently causes: kill."]);
     let text = run(&folder, "gate my.toml --seeds 2 --set no_path_retry=queue", 1);
     assert_has(&again(&folder, &text), &["The watchdog reset kvm1"]);
     assert_has(&run(&folder, "expect my.toml --seeds 2", 0), &["only this harm: kill."]);
@@ -126,7 +105,7 @@ fn a_world_is_searched_past_its_expected_violation() {
     again(&folder, &text);
     run(&folder, "check my.toml -q", 1);
     edit(&folder, |text| text.replace("I-AGREE", "I-AGREE, I-EX"));
-    assert_has(&run(&folder, "gate my.toml --quick", 0), &["accepts a split brain by invariant"]);
+    assert_has(&run(&folder, "gate my.toml --quick", 0), &["accepts an expected split brain whatever its cause"]);
     edit(&folder, |text| text.replace("I-EX", "I-SPM"));
     run(&folder, "gate my.toml --quick -q", 1);
 }
@@ -196,4 +175,22 @@ fn expect_keeps_the_notation_of_the_witnesses() {
         run(&folder, "expect my.toml --seeds 1", 0);
         assert_eq!(read(&folder.join("my.toml")), file("split_brain_causes = [\"client_gone\"]"));
     }
+}
+
+#[test]
+fn the_faults_of_the_whole_run_decide_whether_the_other_limits_were_tested() {
+    run(&with_file("late-fault", &case("fault-after-violation")), "gate my.toml --seeds 8", 0);
+    let folder = with_file("no-fault", &case("fault-never-comes"));
+    assert_has(&run(&folder, "gate my.toml --seeds 10", 1), &["never happened"]);
+    // Now the witness is stale as well, but that is not why the gate is red.
+    edit(&folder, |text| text.replace("I-UP = 6", "I-UP = 0").replace("\"10s\"", "\"60s\""));
+    let text = unwrapped(&run(&folder, "gate my.toml --seeds 10", 1));
+    assert!(text.contains("never happened") && !text.contains("stale"), "{text}");
+}
+
+#[test]
+fn an_empty_list_of_causes_accepts_no_counterexample() {
+    let text = read(&root().join("examples/three-faults.toml"));
+    let (start, _) = text.split_once("split_brain_causes").unwrap();
+    run(&with_file("no-causes", &format!("{start}split_brain_causes = [] }}")), "check my.toml -q", 1);
 }

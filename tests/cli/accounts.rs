@@ -124,7 +124,7 @@ fn assert_steps_match(name: &str, text: &str, (property, seed): (Property, u64),
 
 #[test]
 fn a_failed_write_is_not_told_as_a_delayed_one() {
-    let gave_up = "erased its vote for itself. Its write to the owner record had failed.";
+    let gave_up = "erased its vote for itself. Its write to the leader record had failed.";
     assert_steps_match("error", "faults.io-error = { one_in = 200 }", (Property::Agreement, 15), &[gave_up]);
     assert_steps_match("short", "faults.short-io = { one_in = 30 }", (Property::Agreement, 6), &[gave_up]);
     let torn = format!("{TORN}torn = {{ one_in = 10, lasts = '1ms..9s' }}");
@@ -141,13 +141,13 @@ fn a_misdirected_write_is_told_with_both_places() {
 #[test]
 fn a_write_that_lands_after_its_completion_has_not_timed_out() {
     for (name, step) in [
-        ("write-lands-twice", "A duplicate of an old write of host A reached the disk"),
-        ("write-lands-after-its-error", "failed after 40 seconds. It stayed in flight all the same."),
+        ("write-lands-twice", "A duplicate of an old write by host A reached the disk"),
+        ("write-lands-after-its-error", "failed after 40 seconds. It stayed in flight anyway."),
     ] {
         let folder = folder(&format!("accounts-{name}"));
         run(&folder, &format!("simulate {name} --profile sanlock_3_8_5 --seed 0 --trace my.trace --quiet"), 0);
         let text = unwrapped(&run(&folder, "replay my.trace", 0));
-        assert!(text.contains(step) && !text.contains("gives a write up"), "{text}");
+        assert!(text.contains(step) && !text.contains("waited only io_timeout"), "{text}");
     }
 }
 

@@ -214,10 +214,7 @@ fn an_own_outage_at_a_lucky_moment_is_moved_as_well() {
     std::fs::write(folder.join("own.toml"), text).expect("it can be written");
     let told =
         run(&folder, "what-if own.toml --set io_timeout=20 --set io_timeout=30 --set io_timeout=25 --seeds 0..40");
-    assert!(
-        told.contains(". io_timeout=25 keeps the leases") && told.contains("moves the outage to a new moment"),
-        "{told}"
-    );
+    assert!(told.contains(". io_timeout=25 keeps the leases") && told.contains("start time varies by run"), "{told}");
 }
 
 #[test]

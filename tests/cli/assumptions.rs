@@ -1,6 +1,7 @@
 //! A file means what it says, and a green result states what it has assumed.
 
-use crate::accepted::{case, with_file};
+use crate::accepted::case;
+use crate::support::own_file::with_file;
 use crate::support::{assert_has, json, read, root, run, unwrapped};
 
 #[test]

@@ -78,7 +78,9 @@ fn a_complete_world_holds_and_its_counts_do_not_depend_on_threads() {
     assert!(counts.iter().all(|other| *other == counts[0]), "{counts:?}");
 
     let told = stdout(&verbose(&["check", &file, "--progress"]));
-    for part in ["holds", "complete", "each host asks once", "tick:", "64 bits", "nobody in", "reached:", "grant"] {
+    for part in
+        ["holds", "complete", "each host requests the lease once", "tick:", "64 bits", "nobody in", "reached:", "grant"]
+    {
         assert!(told.contains(part), "{part} in {told}");
     }
 }
@@ -225,7 +227,7 @@ fn a_violation_of_a_world_with_time_is_an_ordinary_trace() {
     let output = verbose(&["check", "check-role-daemon-kills", "--profile", "sanlock_3_8_5", "--trace", file]);
     let told = stdout(&output);
     assert_eq!(output.status.code(), Some(0), "it is expected: {told}");
-    assert!(told.contains("a shortest path") && told.contains("as the simulator repeats it"), "{told}");
+    assert!(told.contains("a shortest path") && told.contains("as the simulator replays it"), "{told}");
     assert!(told.contains(&format!("leaselab replay {file}")), "{told}");
     let replayed = verbose(&["replay", file, "--strict"]);
     assert_eq!(replayed.status.code(), Some(0), "{}", stdout(&replayed));
@@ -245,7 +247,7 @@ fn a_virtual_machine_needs_both_behaviours_of_libvirt() {
         let output = verbose(&[&["check", "check-vm-role", "--trace", file], arguments].concat());
         let told = stdout(&output);
         assert_eq!(output.status.code(), Some(status), "{told}");
-        assert!(told.contains(verdict) && told.contains("as the simulator repeats it"), "{told}");
+        assert!(told.contains(verdict) && told.contains("as the simulator replays it"), "{told}");
         let replayed = verbose(&["replay", file, "--strict"]);
         assert_eq!(replayed.status.code(), Some(0), "{}", stdout(&replayed));
         assert!(stdout(&replayed).contains(verdict), "{}", stdout(&replayed));
@@ -267,7 +269,7 @@ fn without_leases_one_wrong_belief_is_enough() {
     ] {
         let told = stdout(&verbose(&["check", world, "--trace", file]));
         assert!(told.contains(&format!("{world} (without_leases): {verdict}")), "{told}");
-        assert!(told.contains("as the simulator repeats it") && told.contains("1 of 1"), "{told}");
+        assert!(told.contains("as the simulator replays it") && told.contains("1 of 1"), "{told}");
         let replayed = verbose(&["replay", file, "--strict"]);
         assert_eq!(replayed.status.code(), Some(0), "{}", stdout(&replayed));
         assert!(stdout(&replayed).contains(verdict), "{}", stdout(&replayed));

@@ -74,7 +74,7 @@ fn a_world_whose_contender_never_joins_is_not_decided() {
     write_world(folder, [60, 15], "tick = 60\n");
     let output = leaselab_in(folder, "check world.toml");
     assert_eq!(output.status.code(), Some(3), "{}", transcript(&output));
-    assert!(unwrapped(&stdout(&output)).contains("the contender never gets the lease"), "{}", transcript(&output));
+    assert!(unwrapped(&stdout(&output)).contains("the contender never acquires the lease"), "{}", transcript(&output));
 }
 
 #[test]

@@ -3,8 +3,8 @@
 
 use crate::gate::SHORT_SPLIT_BRAIN;
 use crate::support::{
-    LEASELAB, assert_misuse, check, command, folder, is_misuse, leaselab, leaselab_in, leaselab_reading, shell, stderr,
-    stdout, width,
+    LEASELAB, assert_misuse, check, command, folder, is_misuse, leaselab, leaselab_in, leaselab_reading, read, root,
+    shell, stderr, stdout, width,
 };
 use expect_test::expect;
 use serde_json::Value;
@@ -221,7 +221,7 @@ fn each_answer_has_a_headline_in_colour_which_is_all_that_quiet_prints() {
     assert!(gate.starts_with("\x1b[1;32mGREEN") && gate.lines().count() == 1, "{gate}");
     // The first search alone would be an all-clear.
     let several = leaselab("check check-host-ids-equal check-ballots-2-crashes --without own_vote -q");
-    assert_eq!((several.status.code(), stdout(&several).as_str()), (Some(1), "1 of 2 verdicts went wrong.\n"));
+    assert_eq!((several.status.code(), stdout(&several).as_str()), (Some(1), "1 of 2 verdicts failed.\n"));
 }
 
 #[test]
@@ -263,7 +263,7 @@ fn check_says_why_it_writes_no_trace() {
     let output = leaselab_in(&folder, "check check-host-ids-equal --trace own.trace");
     assert!(stdout(&output).contains("\nNo trace is written, because the search found no violation.\n"));
     let output = leaselab_in(&folder, "check check-host-ids-equal --report own.html -q");
-    assert!(stderr(&output).contains("No page about a run is written, because"), "{}", stderr(&output));
+    assert!(stderr(&output).contains("No report of a run is written, because"), "{}", stderr(&output));
     let unfollowed = "check check-ballots-2 --profile sanlock_3_8_5 --no-reduction completion --trace own.trace";
     let text = stdout(&leaselab_in(&folder, unfollowed));
     assert!(text.contains("No trace of check-ballots-2 is written, because"), "{text}");
@@ -284,7 +284,7 @@ fn standard_input_gives_no_file_its_name() {
     let scenario = "leaselab scenario show daemon-crash | sed '/^.expect/,$d'";
     let line = format!("leaselab shrink - --budget 100ms < bug.trace && {scenario} | leaselab witnesses - --seeds 1");
     let done = shell(&folder, &line);
-    assert!(stdout(&done).contains("not written: standard input is no file"), "{done:?}");
+    assert!(stdout(&done).contains("not written: standard input is not a file"), "{done:?}");
     assert!(folder.join("shrunk.trace").exists() && folder.read_dir().expect("it can be listed").count() == 2);
 }
 
@@ -293,4 +293,13 @@ fn quiet_does_not_hide_why_a_file_is_missing() {
     let output = leaselab_in(&folder("quiet-without-trace"), "simulate power-loss --seeds 2 --trace own.trace -q");
     let message = stderr(&output);
     assert!(message.starts_with("leaselab: No trace is written") && message.ends_with(".\n"), "{message}");
+}
+
+#[test]
+fn a_scenario_file_is_shown_as_it_is_and_rerun_as_it_was_given() {
+    let file = "examples/three-faults.toml";
+    let text = read(&root().join(file));
+    assert_eq!(crate::support::run(root(), &format!("scenario show {file}"), 0), text);
+    let piped = stdout(&leaselab_reading(text.as_bytes(), "simulate - --seed 28"));
+    assert!(piped.contains("Again: leaselab simulate - --profile"), "{piped}");
 }

@@ -1,5 +1,6 @@
 //! The verdict of `check FILE` is about that file. The files in `tests/data/check` are model-made.
 
+use crate::support::own_file::with_file;
 use crate::support::{
     assert_has, assert_misuse, folder, is_deep, is_wide, json, leaselab_in, printed, read, root, run, stdout, unwrapped,
 };
@@ -44,14 +45,8 @@ impl Checked {
     }
 }
 
-fn with_text(test: &str, text: &str) -> PathBuf {
-    let folder = folder(&format!("verdicts-{test}"));
-    std::fs::write(folder.join("my.toml"), text).unwrap();
-    folder
-}
-
 fn with_case(name: &str) -> PathBuf {
-    with_text(name, &read(&root().join(format!("tests/data/check/{name}.toml"))))
+    with_file(&format!("verdicts-{name}"), &read(&root().join(format!("tests/data/check/{name}.toml"))))
 }
 
 const CAW: &str = "run.profile = 'sanlock_5_1'\ncluster.hosts = 2\nlockspace = [{ leases = 'caw' }]\n";
@@ -88,20 +83,20 @@ fn stateright_finds_the_own_split_brain_of_each_scenario_that_a_world_can_expres
 fn another_split_brain_is_never_as_expected() {
     let checked = Checked::of(&folder("verdicts-other"), "num-hosts-lowered --profile sanlock_3_8_5 --property I-EX");
     assert_eq!((checked.status, checked.deciding()["cause"].as_str()), (3, Some("other")));
-    assert_has(&checked.first_lines(), &["another split brain", "num_hosts"]);
+    assert_has(&checked.first_lines(), &["differs from the expected one", "num_hosts"]);
     assert!(!checked.text.contains("as expected"));
     if is_wide() {
         run(&with_case("unrelated"), "check my.toml", 3);
     }
     let record = "faults.kill-daemon = {}\nexpect.sanlock_5_1 = { I-EX = 0, split_brain_causes = ['client_gone'] }";
-    run(&with_text("record", &format!("{CAW}{record}")), "check my.toml", 1);
+    run(&with_file("verdicts-record", &format!("{CAW}{record}")), "check my.toml", 1);
 }
 
 #[test]
 fn a_split_brain_without_a_fault_is_red_with_the_seconds_of_the_file() {
     for (name, io_timeout) in [("newcomer-37", 37), ("sharer-not-seen", 10)] {
         let folder = with_case(name);
-        assert_has(&run(&folder, "check my.toml --trace my.trace", 1), &["Two hosts owned", "no slower I/O"]);
+        assert_has(&run(&folder, "check my.toml --trace my.trace", 1), &["Two hosts owned", "and I/O delays"]);
         assert_has(&read(&folder.join("my.trace")), &[&format!("io_timeout = {io_timeout}")]);
         run(&folder, "gate my.trace", 1);
     }
@@ -116,7 +111,7 @@ fn a_takeover_is_told_in_seconds_and_not_in_ticks() {
         let (minutes, seconds) = line.split_whitespace().nth(1).unwrap().split_once(':').unwrap();
         60 * minutes.parse::<u64>().unwrap() + seconds.parse::<u64>().unwrap()
     };
-    assert!(second("Host B was given") - second("Host A was given") > 60, "{text}");
+    assert!(second("Host B acquired") - second("Host A acquired") > 60, "{text}");
 }
 
 #[test]
@@ -132,14 +127,14 @@ fn a_counterexample_beyond_the_file_is_a_warning_with_its_command() {
         let line = checked.text.lines().find(|line| line.ends_with("--beyond-file")).unwrap();
         assert_has(&run(&folder, line.split_once("leaselab ").unwrap().1, 1), &["Two hosts owned", need]);
     }
-    run(&with_text("changed", CAW), "check my.toml --with rejoin --profile sanlock_5_1", 1);
+    run(&with_file("verdicts-changed", CAW), "check my.toml --with rejoin --profile sanlock_5_1", 1);
 }
 
 #[test]
 fn the_duration_of_a_fault_decides() {
     for (lasts, status) in [(15, 0), (65, 1)] {
         let text = format!("{CAW}event = [{{ at = '60s', host = 'A', do = 'cut', lasts = '{lasts}s' }}]");
-        run(&with_text("duration", &text), "check my.toml --property I-EX", status);
+        run(&with_file("verdicts-duration", &text), "check my.toml --property I-EX", status);
     }
 }
 
@@ -147,7 +142,7 @@ fn the_duration_of_a_fault_decides() {
 fn a_forbidden_fault_is_left_out_and_the_race_without_faults_is_named() {
     let checked = Checked::of(&with_case("limit-of-zero"), "my.toml");
     assert_eq!((checked.status, checked.deciding()["property"].as_str()), (1, Some("I-AGREE")));
-    assert_has(&checked.first_lines(), &["This race needs no fault, and is independent of the file."]);
+    assert_has(&checked.first_lines(), &["This race occurs even without faults, so your file does not cause it."]);
 }
 
 #[test]
@@ -159,8 +154,10 @@ fn a_fault_that_no_world_has_is_in_the_headline_and_the_json() {
         assert!(status == 3 && text.starts_with("Not decided: none of the file's faults"), "{text}");
         assert!(result["verdict"] == "undecided" && result["complete"] == false && result["not_exercised"][0] == fault);
     }
-    let folder =
-        with_text("partial", &format!("{CAW}run.heal = false\nfaults = {{ hang-up = {{}}, power-loss = {{}} }}"));
+    let folder = with_file(
+        "verdicts-partial",
+        &format!("{CAW}run.heal = false\nfaults = {{ hang-up = {{}}, power-loss = {{}} }}"),
+    );
     let Checked { status, text, result, .. } = Checked::of(&folder, "my.toml");
     assert!(status == 0 && text.starts_with("No violation, but the search leaves out hang-up."), "{text}");
     assert_eq!(result["complete"], false);
@@ -188,7 +185,7 @@ fn a_counterexample_is_presented_as_model_checking() {
     let text = run(&folder, "check ROOT/examples/three-faults.toml --set io_timeout=12 --report my.html", 0);
     for shown in [text, read(&folder.join("my.html"))] {
         assert_has(&shown, &["model check of", "Invariants checked", " states)", "Bounds of"]);
-        assert_has(&shown, &["gives a write up at its io_timeout", "before that record named"]);
+        assert_has(&shown, &["had waited only io_timeout for it", "so it saw a free lease"]);
         assert!(["Simulated run", "a simulation", "[run] duration"].iter().all(|words| !shown.contains(words)));
     }
 }
@@ -204,11 +201,11 @@ fn the_json_names_a_broken_assumption() {
 #[test]
 fn a_bug_of_requests_that_the_file_never_makes_is_not_red() {
     let cut = "run.profile = 'sanlock_5_1'\ncluster.hosts = 2\nevent = [{ at = '60s', host = 'A', do = 'cut', lasts = '45s' }]";
-    run(&with_text("no-request", &format!("{cut}\nvm = [{{ name = 'db' }}]")), "check my.toml", 0);
+    run(&with_file("verdicts-no-request", &format!("{cut}\nvm = [{{ name = 'db' }}]")), "check my.toml", 0);
     // lvmlockd does not wait for an owner.
     let group = "volume_group = [{ name = 'vg0' }]\nvolume = [{ name = 'db', on = 'A', standby = ['B'] }]";
     if is_wide() {
-        run(&with_text("no-request", &format!("{cut}\n{group}")), "check my.toml --property I-EX", 0);
+        run(&with_file("verdicts-no-request", &format!("{cut}\n{group}")), "check my.toml --property I-EX", 0);
     }
 }
 
@@ -249,4 +246,17 @@ fn a_split_brain_that_only_the_test_of_recovery_causes_qualifies_the_verdict() {
         let checked = Checked::of(&folder, "my.toml --profile sanlock_5_1");
         assert_eq!((checked.status, checked.first_lines().contains("`heal`")), (0, heals), "{}", checked.text);
     }
+}
+
+#[test]
+fn each_end_of_the_pool_manager_can_interrupt_its_task() {
+    let scenario = scenarios::Scenario::named("pool-crash-in-add").unwrap();
+    let (text, _) = scenario.text.split_once("[expect]").unwrap();
+    let [agent, daemon, host, link] = ["kill-agent", "kill-daemon", "power-loss", "cut-link"].map(|verb| {
+        let folder = with_file("verdicts-pool", &text.replace("kill-agent", verb));
+        let search = &Checked::of(&folder, "my.toml --property I-XLEASE").derived["searches"][0];
+        assert!(search["kind"] == "pool" && search["within_file"] == true, "{search}");
+        search["states"].as_u64().unwrap()
+    });
+    assert!(agent == host && daemon == host && link < host, "{agent} {daemon} {host} {link}");
 }

@@ -23,9 +23,9 @@ fn the_file_of_the_readme_has_two_owners_by_a_torn_write_within_the_fault_model(
         &[
             "Two hosts owned",
             "was torn",
-            "I-AGREE 2 hosts ask once",
-            "I-EX 2 hosts ask twice",
-            "no slower I/O",
+            "violated 2 hosts contend once (I-AGREE",
+            "violated 2 hosts contend twice (I-EX",
+            "and I/O delays",
             "[faults.torn] one_in",
         ],
     );
@@ -36,7 +36,7 @@ fn the_file_of_the_readme_has_two_owners_by_a_torn_write_within_the_fault_model(
     }
     if is_deep() {
         let text = run(&folder, "check all/my.toml --profile hardened", 0);
-        assert_has(&text, &["complete 2 hosts ask twice", "bounded 3 hosts", "crashes and comes back", "a torn write"]);
+        assert_has(&text, &["complete 2 hosts contend twice", "bounded 3 hosts", "crashes and rejoins", "is torn at"]);
     }
 }
 
@@ -48,7 +48,7 @@ fn lines_that_no_world_uses_are_named() {
     let text = run(&folder, "check all/my.toml --property I-EX --json out.json", 3);
     assert_has(
         &text,
-        &["[faults.torn]", "[faults.hang-up]", "kill-wdmd", "each further [[resource]]", "between its ends"],
+        &["[faults.torn]", "[faults.hang-up]", "kill-wdmd", "each additional [[resource]]", "inside its range"],
     );
     let searches = json(&folder.join("out.json"))["searches"][0]["derived"]["searches"].clone();
     let within = searches.as_array().unwrap().iter().filter(|it| it["within_file"] == true);
@@ -63,7 +63,7 @@ fn a_path_with_slower_io_than_the_file_says_so() {
     let file = "run.profile = 'sanlock_3_8_5'\ndisk.sector = 4096\nfaults.torn.lasts = '1s'";
     assert_has(
         &run(&desk("slower", file), "check all/my.toml --beyond-file", 1),
-        &["cannot draw it: a write that takes 10 seconds"],
+        &["needs more than the file allows: a write that takes 10 seconds"],
     );
 }
 
@@ -77,7 +77,10 @@ fn a_takeover_has_the_timeouts_of_the_file_in_any_order_of_hosts() {
         let file = format!(
             "host = [{hosts}]\nexpect.beyond = true\nrun.profile = 'sanlock_3_8_5'\nfaults = {{ cut = {{}}, slow-death = {{}} }}"
         );
-        assert_has(&run(&desk("timeouts", &file), "check all/my.toml", 1), &[&format!("I-EX {world}")]);
+        assert_has(
+            &run(&desk("timeouts", &file), "check all/my.toml", 1),
+            &[&format!("violated {world}"), "I-EX is violated"],
+        );
     }
 }
 
@@ -85,10 +88,10 @@ fn a_takeover_has_the_timeouts_of_the_file_in_any_order_of_hosts() {
 fn an_expectation_hides_no_cut_search_no_other_violation_and_not_its_own_absence() {
     let file = "disk.sector = 4096\nfaults = { torn = {}, power-loss = {} }\nrun.profile = 'sanlock_3_8_5'\nexpect.sanlock_3_8_5.I-AGREE = 0";
     let text = run(&desk("cut", file), "check all/my.toml --max-memory 5M", 3);
-    assert_has(&text, &["I-AGREE 2 hosts ask once"]);
+    assert_has(&text, &["violated 2 hosts contend once (I-AGREE"]);
     assert!(!text.contains("reaches the expected"), "{text}");
     let text = run(&desk("other", &file.replace("I-AGREE", "I-EX")), "check all/my.toml", 0);
-    assert_has(&text, &["I-EX is violated, as expected", "I-AGREE 2 hosts ask once"]);
+    assert_has(&text, &["I-EX is violated, as expected", "violated 2 hosts contend once (I-AGREE"]);
     let text = run(&desk("worse", file), "check all/my.toml", 1);
     assert_has(&text, &["I-EX is violated"]);
     let file = "cluster.hosts = 2\nexpect.hardened.I-EX = 0";
@@ -149,7 +152,7 @@ fn a_search_that_may_have_missed_two_owners_says_so() {
     let folder =
         desk("sampled", "run.profile = 'sanlock_3_8_5'\ncluster = { hosts = 2, io_timeout = 17 }\nfaults.slow-io = {}");
     if is_deep() {
-        let text = run(&folder, "check all/my.toml --property I-EX", 0);
+        let text = run(&folder, "check all/my.toml --property I-EX --profile hardened", 0);
         assert_has(&text, &["No violation, but a takeover was only sampled", "--exhaustive"]);
     }
     assert_misuse(&leaselab_in(&folder, "check all/my.toml --root-causes"), &["expected a [check] part"]);
@@ -157,7 +160,7 @@ fn a_search_that_may_have_missed_two_owners_says_so() {
                  disk.sector = 4096\nfaults.torn = {}\nresource = [{ num_hosts = 2 }]\nexpect.sanlock_3_8_5 = 'violated I-AGREE'";
     assert_has(&run(&desk("lesser", world), "gate all", 1), &["Two hosts owned the same lease"]);
     let without_profile = desk("lesser", &world.replace("run.profile = 'sanlock_3_8_5'", ""));
-    assert_has(&run(&without_profile, "gate all --profile sanlock_3_8_5", 0), &["To search on for two owners"]);
+    assert_has(&run(&without_profile, "gate all --profile sanlock_3_8_5", 0), &["To keep searching for two owners"]);
 }
 
 #[test]

@@ -46,7 +46,7 @@ fn a_disk_that_does_not_answer_is_told_in_time() {
     let output = Command::new("timeout").args(["15", LEASELAB, "doctor"]).arg(&pipe).output().expect("it runs");
     let told = String::from_utf8_lossy(&output.stdout);
     assert_eq!(output.status.code(), Some(3), "{told}");
-    assert!(told.contains("does not answer"), "{told}");
+    assert!(told.contains("does not respond"), "{told}");
 }
 
 #[test]
@@ -157,5 +157,5 @@ fn a_folder_without_settings_is_no_all_clear() {
     }
     let output = leaselab("doctor --etc /nowhere");
     assert_eq!(output.status.code(), Some(2));
-    assert!(String::from_utf8_lossy(&output.stderr).contains("/nowhere: expected the folder /etc of a host"));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("/nowhere: expected the directory /etc of a host"));
 }

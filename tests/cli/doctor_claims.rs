@@ -34,7 +34,12 @@ fn each_sample_gets_its_answer() {
         ("orphan-of-the-global-lock", guide, 1, &["lvmlockd is dead", "`pvcreate`", "!--adopt 1", "!process 0"]),
         ("storage-lost-5.1.1", guide, 1, &["the watchdog resets it", "dmsetup remove", "--drop"]),
         ("healthy-3.8.5", "doctor .", 0, &["doctor checked `sanlock client status`, `lvmlockctl -i` of A"]),
-        ("healthy-5.1.1-disk", "doctor .", 0, &["of A and B; the records on the disk", "!weak points"]),
+        (
+            "healthy-5.1.1-disk",
+            "doctor .",
+            0,
+            &["of A and B; the records on the disk", "!have the known bugs", "!known bugs may apply"],
+        ),
         ("healthy-5.1.1-disk", "scenario import A.status B.status dump.txt.gz", 0, &["!classic and compare"]),
     ] {
         check(&leaselab_in(&root().join(DATA).join(folder), command), status, said);

@@ -200,7 +200,7 @@ fn a_weak_point_is_named_if_the_settings_meet_its_conditions() {
         ("5.1.1", "lvm_vg", "io_timeout=20", 0, &["very slow storage"]),
         ("5.1.1", "lvm_vg", "io_timeout=19", 0, &["!owner_io_timeout"]),
         ("3.9.5", "lvm_vg", "io_timeout=41", 0, &["!owner_io_timeout"]),
-        ("5.1.1", "LS", "io_timeout=41 no_timeout=1", 0, &["!owner_io_timeout", "1 known flaw"]),
+        ("5.1.1", "LS", "io_timeout=41 no_timeout=1", 0, &["!owner_io_timeout", "1 known bug"]),
         ("3.9.5", "LS", "io_timeout=41", 0, &["!owner_io_timeout", "has a fixed name"]),
     ] {
         check(&doctor(&status(1, version, lockspace, keys, "")), exit, said);
@@ -211,7 +211,7 @@ fn a_weak_point_is_named_if_the_settings_meet_its_conditions() {
     let mixed = status(1, "5.1.1", "LS", "", "") + &status(2, "3.8.5", "LS", "io_timeout=41", "");
     check(&doctor(&mixed), 1, &[without_fault, "different io_timeouts"]);
     let made_up = status(1, "3.8.5", "LS", "", "").replace("hv1", "00000000-0000-4000-8000-000000000001.hv1");
-    check(&doctor(&made_up), 0, &["!has a fixed name", "!at once", "!weak point", "!known flaw"]);
+    check(&doctor(&made_up), 0, &["!has a fixed name", "!at once", "!known bug"]);
     let settings = [("etc/sanlock/sanlock.conf", "io_timeout = 41\n")];
     check(&with_files("long-io-timeout", &settings, "--etc etc"), 0, &["if a host has sanlock 5.1.1", without_fault]);
 }
@@ -248,4 +248,16 @@ fn two_holders_at_the_same_time_are_two_owners() {
 #[test]
 fn hosts_without_libvirt_and_lvm_are_not_incomplete() {
     check(&of_two_hosts([1, 0], [100, 100]), 0, &["Nothing is wrong in what was checked", "!Not tested"]);
+}
+
+#[test]
+fn a_lock_is_named_after_its_volume_if_another_file_lists_that() {
+    let folder = crate::support::folder("doctor-volume-names");
+    let [listed, other] = ["KKKKKK", "MMMMMM"].map(|start| format!("{start}-bbbb-CCCC-dddd-EEEE-ffff-GGGGGG"));
+    let locks =
+        format!("VG pool lock_type=sanlock {other}\nLS sanlock lvm_pool\nLK LV ex {listed}\nLK LV ex {other}\n");
+    std::fs::write(folder.join("locks.txt"), locks).unwrap();
+    std::fs::write(folder.join("lvs.txt"), format!("LV VG Attr LV UUID\ndata pool -wi-ao---- {listed}\n")).unwrap();
+    let output = leaselab_in(&folder, "doctor locks.txt lvs.txt");
+    check(&output, 0, &[&format!("volume data ({listed})"), &format!("volume {other}")]);
 }

@@ -6,11 +6,10 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The pages below `docs/` that have generated parts, and the arguments of `list --markdown` for these parts.
-const GENERATED: [(&str, &[&str]); 12] = [
+const GENERATED: [(&str, &[&str]); 11] = [
     ("concepts/fault-model.md", &["io-faults"]),
     ("concepts/weak-points.md", &["advice"]),
-    ("findings/evidence.md", &["findings", "confirmed"]),
-    ("findings/lvm.md", &["two-writers"]),
+    ("findings/evidence.md", &["findings", "two-writers", "confirmed"]),
     ("reference/settings.md", &["settings"]),
     ("reference/behaviours.md", &["behaviours"]),
     ("reference/lvm-procedures.md", &["procedures"]),

@@ -32,9 +32,9 @@ fn a_campaign_and_the_merge_of_its_parts_name_and_count_their_excuses() {
     let (judged, all) = (excused[0]["answers_judged"].as_u64().unwrap(), excused[0]["answers"].as_u64().unwrap());
     assert!(0 < judged && judged < all, "{excused}");
     for text in [whole, merged] {
-        assert!(text.contains("For a part of the runs, leaselab did not check that"), "{text}");
+        assert!(text.contains("For part of the runs, leaselab did not check that"), "{text}");
         assert!(text.contains(&format!("damaged-area I-STATUS {times} ")), "{text}");
-        assert!(text.contains(&format!("answers judged without an excuse: {judged} of {all} (")), "{text}");
+        assert!(text.contains(&format!("replies checked without an exemption: {judged} of {all} (")), "{text}");
     }
 }
 
@@ -43,7 +43,7 @@ fn a_run_its_page_and_its_replay_name_their_excuses() {
     let folder = &with_scenario("excuses-run");
     let run = answer(folder, &format!("{SIMULATE} --seed 0 --trace run.trace --report run.html"));
     for text in [run, answer(folder, "replay run.trace"), read(&folder.join("run.html"))] {
-        assert!(text.contains("For a part of the run, leaselab did not check that"), "{text}");
+        assert!(text.contains("For part of the run, leaselab did not check that"), "{text}");
         assert!(text.contains("that sanlock reports the status of other hosts correctly"), "{text}");
     }
     let details = answer(folder, "replay run.trace -v");
@@ -55,7 +55,7 @@ fn the_file_of_a_gate_counts_the_excuses() {
     let folder = &with_scenario("excuses-gate");
     answer(folder, "gate --quick --seeds 6 own.toml --report gate.txt");
     let text = unwrapped(&read(&folder.join("gate.txt")));
-    assert!(text.contains("damaged-area I-STATUS") && text.contains("answers judged without an excuse"), "{text}");
+    assert!(text.contains("damaged-area I-STATUS") && text.contains("replies checked without an exemption"), "{text}");
 }
 
 #[test]

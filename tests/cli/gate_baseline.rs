@@ -96,7 +96,7 @@ fn aimed_runs_are_compared_and_judged_but_not_blamed_for_what_the_baseline_does(
     let text = SHORT_SPLIT_BRAIN.replace("hosts = 2\n", "").replace("starts = \"0s\"", hosts).replace("30s", "35s");
     std::fs::write(here.join("own.toml"), text).unwrap();
     baseline(here, "", "");
-    gate(here, "", 1, &["1 of 1 verdict", "the baseline fails in the same way", "that the baseline has, too"]);
+    gate(here, "", 1, &["1 of 1 verdict", "the baseline fails in the same way", "that the baseline also shows"]);
     baseline(here, r#"s/"profile":"sanlock_3_8_5"/"profile":"hardened"/"#, "");
     gate(here, "--accepted known --accept --reason intended", 1, &["2 of 2 verdicts"]);
 }

@@ -116,5 +116,5 @@ fn an_estimate_names_its_interval_its_rates_and_a_run() {
 
     std::fs::write(folder.join("short.toml"), SHORT_SPLIT_BRAIN).expect("it can be written");
     let holds = stdout(&leaselab_in(&folder, "simulate short.toml --profile hardened --estimate --seeds 30"));
-    assert!(unwrapped(&holds).starts_with("No run of short broke a safety rule. The chance that a run does is"));
+    assert!(unwrapped(&holds).starts_with("No run of short violated a safety invariant. The chance per run is"));
 }

@@ -1,6 +1,7 @@
 //! The gate tries the runs that a file allows and that ordinary seeds miss.
 
-use crate::accepted::{again, case, edit, with_file};
+use crate::accepted::case;
+use crate::support::own_file::{again, edit, with_file};
 use crate::support::{assert_has, run};
 
 #[test]
@@ -19,4 +20,12 @@ fn random_faults_meet_and_expect_can_accept_the_result() {
     assert_has(&run(&folder, "gate my.toml --seeds 20", 1), &["db was killed", "This seed is a hard case"]);
     assert_has(&run(&folder, "expect my.toml --seeds 20", 0), &["seed 70000000000"]);
     run(&folder, "gate my.toml --seeds 20 -q", 0);
+}
+
+#[test]
+fn a_file_without_a_profile_is_pardoned_neither_forbidden_harm_nor_a_split_brain_under_a_chosen_one() {
+    for (name, harm) in [("kill-after-violation", "I-UP"), ("split-at-range-end", "I-EX")] {
+        let text = run(&with_file(name, &case(name)), "gate my.toml --profile sanlock_3_8_5 --seeds 12", 1);
+        assert_has(&text, &[harm, "seed 70000000000"]);
+    }
 }

@@ -114,7 +114,7 @@ fn an_answer_begins_with_the_harm() {
             0,
             "No split brain in 5 runs. In 10 cases, a host never joined the cluster.",
         ),
-        ("slow-storage", "simulate it.toml --seed 0", 0, "The only fault of this scenario is its latency"),
+        ("slow-storage", "simulate it.toml --seed 0", 0, "This scenario's only fault is latency"),
     ] {
         let text = answer(&folder_with("harm-first", &text_of(name)), line, status);
         assert!(text.contains(words), "{name}: {line}\n{text}");

@@ -98,6 +98,6 @@ fn a_lease_disk_is_imported_alone_and_beside_files() {
     std::fs::write(&file, "mine\n").expect("it can be written");
     is_misuse(&["--from-image", &disk, "-o", file.to_str().expect("UTF-8")], &["mine.toml", "--force"]);
     is_misuse(&["--from-image", "nothing.here"], &["nothing.here", "cannot read"]);
-    is_misuse(&["--from-image", "."], &[".: expected lease disks in this folder"]);
+    is_misuse(&["--from-image", "."], &[".: expected lease disks in this directory"]);
     is_misuse(&["--from-image", "timeline.txt"], &["timeline.txt: expected a raw image"]);
 }

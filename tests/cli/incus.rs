@@ -85,7 +85,7 @@ fn a_live_migration_has_no_two_writers() {
         let here = with_scenario("migration", &migration(keys, ""));
         let done = leaselab_in(&here, "simulate it.toml --seed 0 --report page.html");
         let last = if keys.contains("shared") { "!exclusively" } else { "exclusively from here on" };
-        check(&done, 0, &["No rule was broken", "on host B from 1:0", last]);
+        check(&done, 0, &["No invariant was violated", "on host B from 1:0", last]);
         assert!(!page(&here).contains("Two hosts wrote"), "{keys}");
     }
     for (keys, more, status, said) in [

@@ -26,15 +26,12 @@ fn a_fault_without_effect_gets_its_reason_and_set_mends_that() {
         &[" torn.", "With 1 of the 2 settings: The fault torn", "Set sector = 4096"],
     );
     assert_misuse(&leaselab_in(&folder, "simulate my.toml --set torn=often"), &["one_in", "often"]);
-    assert_has(
-        &run(&desk("one-fault"), "simulate my.toml --seed 1", 0),
-        &["switched off slow-io", "mix = \"uniform\""],
-    );
+    assert_has(&run(&desk("one-fault"), "simulate my.toml --seed 1", 0), &["disabled slow-io", "mix = \"uniform\""]);
 
     let text = run(&folder, "simulate my.toml --set sector=4096 --seed 28 --report page.html", 0);
     assert_has(&text, &["The file names no profile", "Faults that took effect in this run: 1 torn."]);
     assert_has(&run(&folder, "replay page.html", 0), &["Faults that took effect in this run: 1 torn."]);
-    assert_has(&read(&folder.join("page.html")), &["class='io torn'", "torn write</span>", "version 1 was torn"]);
+    assert_has(&read(&folder.join("page.html")), &["class='io torn'", "torn write</span>", "(version 1) was torn"]);
     // After the overlap of the finding, host B gets the lease that host C still uses.
     let page = read(&folder.join("page.html"));
     assert_eq!(page.matches("class='both further' style='--a:80.79").count(), 2);
@@ -83,19 +80,19 @@ fn harm_is_traced_to_its_own_host_and_time() {
     assert_has(&text, &["Why it happened. io_timeout is 10 s on host C", "Give all hosts `io_timeout = 19`"]);
     assert_has(
         &run(&desk("crashes"), "gate my.toml --quick --seeds 16..20", 1),
-        &["no live host has owned it", "known flaw", "No lease had a second owner"],
+        &["no live host has owned it", "known bug", "No lease had a second owner"],
     );
 }
 
 #[test]
 fn the_steps_have_what_has_acted_and_lack_what_only_looks_alike() {
     for (file, seed, present, absent) in [
-        ("short-bound", 0, "I-PROG", "no later ballot got past"),
+        ("short-bound", 0, "I-PROG", "blocked every later ballot"),
         ("two-requests", 0, "Host B asked the owner", "Host C asked"),
         ("harmless-request", 0, "lost its storage", "asked the owner"),
         ("request-of-program", 2, "and so ended the program", "lost its"),
         ("request-on-slow-storage", 0, "and so ended the program", "stayed slow"),
-        ("very-slow", 0, "by host A got no answer", "lost its storage"),
+        ("very-slow", 0, "by host A did not complete", "lost its storage"),
     ] {
         let text = unwrapped(&run(&desk(file), &format!("simulate my.toml --seed {seed}"), 1));
         assert!(text.contains(present) && !text.contains(absent), "{file}: {text}");

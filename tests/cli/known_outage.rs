@@ -130,7 +130,7 @@ fn whole_seconds_are_searched_up_to_a_stated_limit() {
 #[test]
 fn an_accepted_loss_is_named_in_the_first_lines() {
     let text = text_of("tune --outages 2 --length 120s --verbose");
-    assert!(text.contains("to 20 seconds. It does not survive each outage of 120 s; io_timeout 21 does."), "{text}");
+    assert!(text.contains("to 20 seconds. It does not survive every outage of 120 s; io_timeout 21 does."), "{text}");
     assert!(text.contains("what-if vm-storage-loss --outage 120s"), "{text}");
 }
 
@@ -195,8 +195,11 @@ fn too_low_a_no_path_retry_is_named() {
 fn pages_plot_the_availability() {
     let folder = folder("availability");
     let mut cases = vec![
-        ("tune --length 75s", ["VMs that can work", "leases) on all hosts."]),
-        ("what-if vm-storage-loss --outage 75s --set io_timeout=13 --seeds 9", ["VMs that can work", "<h1>With the"]),
+        ("tune --length 75s", ["Availability of the VMs", "leases) on all hosts."]),
+        (
+            "what-if vm-storage-loss --outage 75s --set io_timeout=13 --seeds 9",
+            ["Availability of the VMs", "<h1>With the"],
+        ),
     ];
     // This page compares all kinds of lease, which takes seconds.
     if is_deep() {

@@ -52,10 +52,10 @@ fn on_a_terminal_each_name_has_its_description_beside_it() {
 #[test]
 fn explain_knows_each_kind_of_name() {
     for (question, start) in [
-        ("I-EX", "I-EX (rule): Two programs never use one lease"),
-        ("two owners", "I-EX (rule): "),
-        ("mine (hardened), seed 3: I-STATUS is violated, as expected", "I-STATUS (rule): "),
-        ("own_vote", "own_vote (weak point): sanlock 3.8.5 forgets its vote"),
+        ("I-EX", "I-EX (invariant): Two programs never use one lease"),
+        ("two owners", "I-EX (invariant): "),
+        ("mine (hardened), seed 3: I-STATUS is violated, as expected", "I-STATUS (invariant): "),
+        ("own_vote", "own_vote (known bug): sanlock 3.8.5 forgets its vote"),
         ("ballot", "ballot (term): One round of Disk Paxos"),
         ("What are witnesses?", "witness (term): "),
         ("late_write", "late-write (fault): A write lands"),
@@ -78,6 +78,7 @@ fn explain_knows_the_terms_of_the_field() {
         ("crash", "[faults.power-loss]"),
         ("counterexample", "to a violation"),
         ("interleaving", "model checking"),
+        ("liveness", "I-PROG"),
         ("exemption", "a check skips"),
         ("one_in", "depends on the fault"),
     ] {

@@ -40,7 +40,7 @@ fn each_page_names_group_volume_and_host_and_no_other_user_of_sanlock() {
         let page = RunPage { head: &run, account: &account, remedies: &remedies, evidence: &[], again: "", explorer };
         let (page, text) = (page.text().to_lowercase(), account.text());
         // The rule about volumes names the disk of a VM as its exception.
-        let page = page.replace(&Property::ActiveVolume.title().to_lowercase(), "");
+        let page = page.replace("&#39;", "'").replace(&Property::ActiveVolume.title().to_lowercase(), "");
         let foreign = page.split(|char: char| !char.is_alphanumeric()).find(|word| FOREIGN.contains(word));
         assert_eq!(foreign, None, "{}", scenario.name);
         assert!(
@@ -68,7 +68,7 @@ fn an_account_has_the_cause_the_writes_and_what_helps() {
         ),
         ("lvm-sanlock-restarted", &["started group vg0 again while", "until the watchdog reset host A", "Restart the"]),
         ("lvm-storage-lost-dropped", &["--drop vg0 gave up the locks of host A", "Drop the locks only"]),
-        ("lvm-storage-lost-no-watchdog", &["Worse followed (I-LV)", "A write of host A reached", "with a watchdog"]),
+        ("lvm-storage-lost-no-watchdog", &["Worse followed (I-LV)", "A write by host A reached", "with a watchdog"]),
         ("lvm-fenced-wrong-generation", &["tried to fence host A, and removed nothing", "Reboot a host whose"]),
         ("lvm-daemon-restart", &["vg0/db was out of use for at least", "as an orphan", "adopt its locks"]),
         ("lvm-global-lock-lost", &["The global lock was lost with group vg0", "Enable the global lock"]),

@@ -1,7 +1,8 @@
 //! Compares the simulator with the records of an NFS server that is unreachable, hangs or restarts. In each, QEMU's block
 //! layer writes while it holds a lease of the real sanlock. Such a writer is named `VERSION,soft|hard,IO`.
 
-use crate::accepted::{case, with_file};
+use crate::accepted::case;
+use crate::support::own_file::with_file;
 use crate::support::{assert_has, folder, json, read, root, run};
 use cluster::Session;
 use model::{Event, Instant, Sink};
@@ -141,7 +142,7 @@ fn a_failed_write_lands_after_the_failover_unless_its_host_goes_down() {
         "vm1 ended on host B",
         "That failed write reached the disk",
         "A13",
-        "cannot take back a write",
+        "cannot cancel a write",
         "power its old host off",
     ];
     assert_has(&run(&folder, "simulate my.toml --seed 0", 1), &has);

@@ -167,7 +167,7 @@ fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
                 let headline = text.lines().take_while(|line| !line.starts_with(SIMULATION)).last().expect("a line");
                 assert!(html.contains(headline.trim_end_matches('.')), "{context}");
                 assert!(html.contains(if has_run { &identity } else { engine }), "{context}");
-                assert!(violated.is_none_or(|it| html.contains(&format!("The rule is {it}"))), "{context}");
+                assert!(violated.is_none_or(|it| html.contains(&format!("The invariant is {it}"))), "{context}");
             }
 
             for command in suggested(&text) {
@@ -259,12 +259,16 @@ fn a_pass_is_stated_once_and_says_whether_a_holder_was_hit() {
         answer("[[event]]\nat = \"21s\"\nhost = \"A\"\ndo = \"cut\"\nlasts = \"1s\"\n[cluster]\nstarts = \"10s\"\n");
     assert!(early.contains("No fault hit a host that held a lease in any of 12 runs"), "{early}");
     assert!(early.contains("fewer than 1 in 4 further runs would fail"), "{early}");
-    assert!(early.starts_with("No rule was broken") && !early.contains("no violation") && !early.contains("verdicts"));
+    assert!(
+        early.starts_with("No invariant was violated")
+            && !early.contains("no violation")
+            && !early.contains("verdicts")
+    );
     let aimed = answer(
         "[[event]]\nafter = \"grant\"\nat = \"1s\"\ndo = \"cut\"\nlasts = \"1s\"\n[workload]\nhold = \"9s\"\nzero_hold_one_in = 0\n",
     );
     assert!(aimed.contains("A fault hit a host that held a lease in 12 of 12 runs"), "{aimed}");
-    assert!(answer("").contains("Nothing goes wrong in this scenario"));
+    assert!(answer("").contains("This scenario injects no faults"));
 }
 
 #[test]

@@ -46,7 +46,7 @@ pub(crate) fn all_agree(folder: &Path, simulate: &str, id: &str) -> (String, Str
     let text = page(folder, "run.html");
     let headline = format!("{}.", text.lines().nth(2).expect("it has a headline"));
     assert!(unwrapped(&answer).starts_with(&headline), "{line}: {headline}\n{answer}");
-    assert!(text.contains(&format!("The rule is {id}:")), "{line}\n{text}");
+    assert!(text.contains(&format!("The invariant is {id}:")), "{line}\n{text}");
 
     let replayed = unwrapped(&run(folder, "replay run.trace", 0));
     assert!(replayed.starts_with(&headline) && replayed.contains(&format!("found: {what}")), "{line}\n{replayed}");
@@ -108,7 +108,7 @@ fn each_property_of_a_mutant_that_an_audit_finds_has_one_verdict() {
         let size = |trace: &str| read(&folder.join(trace)).lines().filter(|line| line.contains(" = ")).count();
         assert!(size("small.trace") < size("run.trace"), "{shrunk}");
         run(&folder, "report small.trace -o small.html", 0);
-        assert!(page(&folder, "small.html").contains(&format!("The rule is {id}:")));
+        assert!(page(&folder, "small.html").contains(&format!("The invariant is {id}:")));
         // The profile has no mutant, so this is the mended program.
         run(&folder, "replay small.trace --expect holds --profile hardened", 0);
     }
@@ -116,7 +116,7 @@ fn each_property_of_a_mutant_that_an_audit_finds_has_one_verdict() {
     run(&folder, "gate vm-power-loss --quick --mutant P16 --report gate", 1);
     let index = page(&folder, "gate/index.html");
     assert!(
-        index.contains("The manager acted against") && !index.contains("No rule was broken in this run"),
+        index.contains("The manager acted against") && !index.contains("No invariant was violated in this run"),
         "{index}"
     );
 }
@@ -150,7 +150,7 @@ fn a_trace_that_cannot_be_judged_never_holds() {
     run(&folder, &format!("report {trace} -o run.html"), 0);
     let html = read(&folder.join("run.html"));
     assert!(page(&folder, "run.html").lines().nth(2).is_some_and(|it| it.starts_with("Not decided: ")));
-    for all_clear in ["No rule was broken", "No split brain", "No rule was violated", "Every rule held"] {
+    for all_clear in ["No invariant was violated", "No split brain", "Every invariant held"] {
         assert!(!html.contains(all_clear), "{all_clear}");
     }
 }
@@ -164,7 +164,7 @@ fn the_answer_about_an_adoption_is_that_of_its_page_and_its_replay() {
     let replayed = run(&folder, "replay run.trace", 0);
     let is_violated = unwrapped(&answer).contains("I-ANS is violated");
     assert_eq!(replayed.contains("found: violated I-ANS"), is_violated, "{replayed}");
-    assert_eq!(page(&folder, "run.html").contains("The rule is I-ANS:"), is_violated);
+    assert_eq!(page(&folder, "run.html").contains("The invariant is I-ANS:"), is_violated);
     run(&folder, "replay run.trace --strict", 0);
     run(&folder, "replay run.trace --expect holds", i32::from(is_violated));
 }

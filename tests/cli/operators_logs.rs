@@ -123,8 +123,9 @@ fn a_lease_that_is_lost_for_another_cause_is_no_outage() {
 fn outages_beside_another_cause_get_their_own_advice() {
     let error = "s1 renewal error -5 delta_length 0 last_success 1080";
     let text = log(&[JOINS, (100, error), (110, error), (900, "s1 check_our_lease corrupt -261")]);
-    let has = ["Leases were lost, but not to an outage", "1 outage in", "survives the outages that were recognised"];
-    check(&tune(&text), 1, &has, &["all that was seen"]);
+    let has =
+        ["Leases were lost, but not to a storage outage", "1 outage in", "survives the outages that were recognised"];
+    check(&tune(&text), 1, &has, &["every observed outage"]);
 }
 
 #[test]
@@ -134,7 +135,7 @@ fn a_lockspace_without_a_timeout_loses_no_lease() {
     check(
         &tune(&text),
         1,
-        &["LS of the host has NO_TIMEOUT", "away for 160 s or more"],
+        &["LS of the host has NO_TIMEOUT", "down for 160 s or more"],
         &["lost its leases", "is free"],
     );
     assert_misuse(&import(&text), &["NO_TIMEOUT", "\"LS\""]);

@@ -39,7 +39,7 @@ fn a_further_read_keeps_the_old_path() {
     for part in [" reads ", " sample", "a read is sampled", " complete", "a read completes"] {
         lines.remove(lines.iter().position(|line| line.contains(part) && line.contains("d0 io 0")).unwrap());
     }
-    assert!(gate(&folder, &(lines.join("\n") + "\n"), 1).contains("requests and faults were repeated"));
+    assert!(gate(&folder, &(lines.join("\n") + "\n"), 1).contains("requests and faults were rerun"));
 }
 
 /// A reworded message must not matter, and neither must a note that the user has added.
@@ -57,7 +57,7 @@ fn its_scenario_or_its_world_is_searched_again() {
     for (command, file) in [("simulate", SCENARIO), ("check", WORLD)] {
         let (folder, trace) = recorded(command, file, command);
         let trace = reworded(&spoilt(&trace));
-        assert!(gate(&folder, &trace, 1).contains("A search in its"));
+        assert_has(&gate(&folder, &trace, 1), &["A search of its"]);
         run(&folder, "replay kept.trace --expect holds", 1);
         assert_has(&gate(&folder, &with_symptom(&trace, ""), 1), &["names no symptom"]);
     }
@@ -99,4 +99,7 @@ fn a_plain_replay_falls_back_to_the_search_unless_actions_were_edited() {
     }
     run(&folder, "report kept.trace -o page.html", 0);
     assert_has(&read(&folder.join("page.html")), &["<h1>Not decided", "no longer fit the engine"]);
+    run(&folder, "simulate daemon-crash --profile sanlock_3_8_5 --seed 0 -q --trace current.trace", 0);
+    run(&folder, "report current.trace kept.trace -o page.html", 0);
+    assert_has(&read(&folder.join("page.html")), &["<h1>Two hosts owned", "Second trace. Not decided"]);
 }

@@ -135,7 +135,7 @@ fn other_files_are_not_formatted() {
     is_refused(&folder, "image make disk.raw -s LS:0:1M", "disk.raw", "other data at byte 1052672");
     succeeds(&folder, "image make disk.raw -s LS:0:0");
     write(&folder, "packed.img", bytes(&root().join("tests/released/stored/images"), "used.img.gz"));
-    is_refused(&folder, "image make packed.img -s LS:0:0", "packed.img", "a packed file");
+    is_refused(&folder, "image make packed.img -s LS:0:0", "packed.img", "a compressed file");
     write(&folder, "empty.img", "");
     succeeds(&folder, "image make empty.img -s LS:0:0");
 }
@@ -202,7 +202,11 @@ fn files_in_a_folder_of_reports_stay() {
     write(&folder, "index.html", "<html>my site</html>");
     let run = leaselab_in(&folder, "simulate power-loss --seed 0 --report .");
     assert_eq!(run.status.code(), Some(2));
-    assert!(printed(&run).contains("index.html: expected a new file or an earlier page"), "{}", printed(&run));
+    assert!(
+        printed(&run).contains("index.html: expected a new file or an earlier leaselab HTML report"),
+        "{}",
+        printed(&run)
+    );
     assert_eq!(bytes(&folder, "index.html"), b"<html>my site</html>");
 }
 

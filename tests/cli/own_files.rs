@@ -25,7 +25,7 @@ fn a_file_of_ones_own_runs_under_the_engine_in_production_first() {
         "{text}"
     );
     assert!(text.contains("Again: leaselab simulate my.toml --profile sanlock_3_8_5 --seed 0\n"), "{text}");
-    let other = "(hardened). It found no failure there. The exit status follows the repaired sanlock (hardened).";
+    let other = "(hardened). It found no failure there. The exit status reflects the hardened profile.";
     assert!(crate::support::unwrapped(&text).contains(other), "{text}");
     let results = json(&folder.join("own.json"));
     assert_eq!(results["results"].as_array().map(Vec::len), Some(1));
@@ -95,10 +95,7 @@ fn what_may_be_a_mistake_is_said_once() {
     let run = leaselab_in(&folder, &["simulate", "my.toml", "--seed", "1"]);
     assert_eq!(run.status.code(), Some(0), "{}", printed(&run));
     let error = String::from_utf8(run.stderr).expect("UTF-8");
-    assert!(
-        error.starts_with("leaselab: my.toml:7: [[event]] kill-daemon: no event starts the daemon again"),
-        "{error}"
-    );
+    assert!(error.starts_with("leaselab: my.toml:7: [[event]] kill-daemon: no event restarts the daemon"), "{error}");
     assert_eq!(error.matches("kill-daemon").count(), 1, "{error}");
 }
 

@@ -55,7 +55,7 @@ fn a_trace_makes_the_gate_red_while_its_violation_happens() {
     let fixed = fixed.replace("\nverdict holds", "\nverdict violated I-EX");
     std::fs::write(folder.join("fixed"), fixed).unwrap();
     assert!(run(&folder, "gate fixed --report pages", 0).contains("1 recorded run passed"));
-    assert!(read(&folder.join("pages/index.html")).contains("The rule I-EX was not broken"));
+    assert!(read(&folder.join("pages/index.html")).contains("I-EX was not violated"));
 
     std::fs::write(folder.join("traces/calm.toml"), CALM).unwrap();
     assert!(run(&folder, "gate traces --quick --seeds 6", 0).contains("only with --add-traces traces"));

@@ -24,7 +24,10 @@ fn a_trace_without_its_code_is_shown_and_not_judged() {
         (failure(sim), "The user's test panicked at tests/cli/own_invariants.rs"),
     ] {
         std::fs::write(folder.join("mine.trace"), &text).unwrap();
-        assert_has(&unwrapped(&run(&folder, "replay mine.trace", 0)), &[headline, "Its code was not run again"]);
+        assert_has(
+            &unwrapped(&run(&folder, "replay mine.trace", 0)),
+            &[headline, "The code that detected it was not rerun"],
+        );
         assert_has(&run(&folder, "replay mine.trace --strict", 0), &["the same text again"]);
         for (command, status) in
             [("replay mine.trace --expect holds", 3), ("gate mine.trace", 1), ("shrink mine.trace", 2)]

@@ -19,21 +19,21 @@ const OF_SCENARIOS: &str = "
 I-EX      daemon-crash sanlock_3_8_5 0 Two hosts owned the same lease for 77 seconds
 I-WD      alarm-without-fencing hardened 41 Host A used its lease at least 15 min too long
 I-AGREE   add-and-remove-races sanlock_3_8_5 312 Two ballots chose different owners for lease R1
-I-GEN     one-host-id-for-all sanlock_3_8_5 324 Host B joined and could not be told from an earlier owner of its id
-I-DUR     vote-of-an-earlier-life sanlock_3_8_5 100 Host A was given lease R1, and the disk did not say so
+I-GEN     one-host-id-for-all sanlock_3_8_5 324 Host B joined, but looked like an earlier owner of its host id
+I-DUR     vote-of-an-earlier-life sanlock_3_8_5 100 Host A acquired lease R1, but the disk did not record that
 I-RESIDUE release-meets-an-error sanlock_3_8_5 30 Lease R1 looked taken by host A, which did not use it
-I-ZOMBIE  acquire-while-failing sanlock_3_8_5 391 Host B went on with leases that it had given up
-I-SECTOR  shared-by-a-host-not-seen-yet sanlock_3_8_5 8 Host A wrote where it must not write
+I-ZOMBIE  acquire-while-failing sanlock_3_8_5 391 Host B carried on with leases that it had given up
+I-SECTOR  shared-by-a-host-not-seen-yet sanlock_3_8_5 8 Host A wrote where it was not allowed to
 I-PROG    damaged-block hardened 331 Lease R1 stayed blocked after everything was repaired
 I-CALM    request-for-what-is-shared sanlock_3_8_5 182 sanlock on host C killed itself
-I-STATUS  child-works-on sanlock_3_8_5 109 Host A called another host dead too early
+I-STATUS  child-works-on sanlock_3_8_5 109 Host A declared another host dead too early
 I-LVB     quick-holds-on-slow-storage sanlock_3_8_5 381 Host C read a wrong value from lease R1
 I-EVT     event-for-another sanlock_3_8_5 223 Host A sent the wrong messages to other hosts
 I-INDEX   index-late-write sanlock_3_8_5 390 A lease was created, and then missing from the index
-I-ANS     adopt-only sanlock_3_8_5 37 sanlock on host A gave an answer that was not true
+I-ANS     adopt-only sanlock_3_8_5 37 sanlock on host A gave a false reply
 I-ONE     vm-false-confirmation without_leases 92 Two copies of db wrote to one disk
-I-IMAGE   vm-migration-answer-lost without_leases 378 db went on from old memory after it had run elsewhere
-I-UP      vm-back-too-late hardened 0 db was down for 2 min 22 s, not for 60 seconds at most
+I-IMAGE   vm-migration-answer-lost without_leases 378 db resumed from stale memory after it had run elsewhere
+I-UP      vm-back-too-late hardened 0 db was down for 2 min 22 s, but the limit is 60 seconds
 I-BELIEF  vm-believed-on-two-hosts hardened 0 The manager believed that one VM ran on two hosts
 I-SPM     pool-false-confirmation without_leases 0 Two hosts managed the same storage pool
 I-XLEASE  pool-torn-index sanlock_3_8_5 0 Host B lost the lease of a VM
@@ -61,7 +61,7 @@ const OF_LVM: [(&str, &str, &str); 3] = [
     (
         "I-ACTIVE",
         "lvm-daemon-restart",
-        "Volume vg0/db was out of use for at least 15 min 13 s, not for 11 seconds at most",
+        "Volume vg0/db was out of use for at least 15 min 13 s, but the limit is 11 seconds",
     ),
 ];
 
@@ -115,7 +115,9 @@ fn each_property_has_its_headline_and_its_steps_on_the_first_screen() {
         assert!(up_to_steps.contains("\n  3. ") && up_to_steps.lines().count() <= most, "{terminal}");
         let (plain, technical) = page.split_once("See it yourself").expect("it says how");
         assert!(
-            technical.contains(&format!("The rule is {id}:")) && !plain.contains(id) && !plain.contains("process 0"),
+            technical.contains(&format!("The invariant is {id}:"))
+                && !plain.contains(id)
+                && !plain.contains("process 0"),
             "{page}"
         );
     }
@@ -130,7 +132,7 @@ fn each_property_of_lvm_has_its_headline_and_advice() {
         assert!(terminal.contains("\n  3. ") && !terminal.contains("\n  9. "), "{terminal}");
         assert!(
             terminal.contains("To see an example that follows this advice:")
-                && page.contains(&format!("The rule is {id}:")),
+                && page.contains(&format!("The invariant is {id}:")),
             "{page}"
         );
     }
@@ -147,7 +149,7 @@ fn each_property_of_a_mutant_has_its_headline() {
         std::fs::write(folder.join("run.trace"), current.to_string()).unwrap();
         let (_, page) = run(&folder, "report run.trace -o page.html");
         assert_eq!(page.lines().nth(2), Some(headline), "{mutant}");
-        assert!(page.contains(&format!("The rule is {id}:")) && page.contains("Take the bug out"), "{page}");
+        assert!(page.contains(&format!("The invariant is {id}:")) && page.contains("Remove the bug"), "{page}");
     }
 }
 
@@ -170,18 +172,18 @@ fn each_outcome_has_its_headline() {
     let harm = quiet.split(['.', '\n']).find(|sentence| sentence.contains(" lease was down in ")).unwrap();
     for (command, headline) in [
         ("simulate power-loss --seeds 0..20", &*format!("No split brain in 20 runs.{harm}")),
-        (
-            "simulate power-loss --seeds 0..20 --property I-FMT",
-            &format!("The rule I-FMT was not broken in 20 runs.{harm}"),
-        ),
+        ("simulate power-loss --seeds 0..20 --property I-FMT", &format!("I-FMT was not violated in 20 runs.{harm}")),
         ("simulate idle.toml --seeds 0..3 --profile hardened", "Not tested: release (line 4) never happened"),
         ("simulate idle.toml --seed 0 --profile hardened", "Not tested: release (line 4) never happened"),
         ("simulate blip.toml --seed 0 --profile hardened", "All VMs kept running when host A lost its storage"),
         (
             "simulate damaged-block --seeds 0..2 --property I-FMT",
-            "Not decided: an expected violation did not show in 2 runs",
+            "Not decided: an expected violation was not found in 2 runs",
         ),
-        ("check check-ballots-2", &format!("No rule is broken in any of {} states", text::number::grouped(states))),
+        (
+            "check check-ballots-2",
+            &format!("No invariant is violated in any of {} states", text::number::grouped(states)),
+        ),
     ] {
         headed(&folder, command, headline);
     }
@@ -248,14 +250,13 @@ fn a_split_brain_shows_the_setting_that_it_blames_and_its_evidence() {
     let ([slow, fast], (plain, technical)) = (LONG_NAMES, page.split_once("For engineers").expect("it has this part"));
     for part in [
         &format!("that owner since it joined. In this run, io_timeout is 30 s on {slow} and 10 s on {fast}."),
-        "the real sanlock 3.8.5 made this mistake, too, and a lease had two owners",
+        "the real sanlock 3.8.5 showed this bug, too, and a lease had two owners",
         "the watchdog timeout is 60 s on all hosts",
     ] {
         assert!(plain.contains(part), "{part}: {plain}");
     }
     // The cells of a row: host id, both timeouts, and 2N, 8N and 8N + W.
-    for part in
-        [&format!("{slow}130 s60 s60 s240 s300 s"), "It was violated at 3:49.", "itself for the owner of version 2"]
+    for part in [&format!("{slow}130 s60 s60 s240 s300 s"), "It was violated at 3:49.", "itself the owner of version 2"]
     {
         assert!(technical.contains(part), "{part}: {technical}");
     }
@@ -282,7 +283,7 @@ fn a_page_says_what_its_engines_are() {
     ] {
         run(&folder, &format!("{command} --report page.html"));
         let page = read(&folder.join("page.html"));
-        assert_eq!(page.contains("It is no daemon that you can install"), page.contains("hardened"), "{command}");
+        assert_eq!(page.contains("It is not a daemon that you can install"), page.contains("hardened"), "{command}");
         assert!(page.contains("reimplementation of sanlock 3.8.5") && !page.contains("run of sanlock"), "{command}");
     }
 }
@@ -331,7 +332,8 @@ fn the_page_of_a_gate_explains_each_row_and_repeats_the_failing_seed() {
         let text = |part: &str| format!(">{part}").split('<').filter_map(|it| Some(it.split_once('>')?.1)).collect();
         parts.map(text).collect::<Vec<String>>()
     };
-    let lead = "The worst is in the scenario &quot;own&quot;, with sanlock_3_8_5: Two hosts can own the same lease.";
+    let lead =
+        "The worst result is in the scenario &quot;own&quot;, with sanlock_3_8_5: Two hosts can own the same lease.";
     assert_eq!(between("<p class=lead>", "</p>")[0], lead);
     assert!(!whole.contains("canary") && !whole.contains("<small></small>"));
     assert_eq!(between("<dt>", "</dt>")[..2], ["holds", "two owners"]);
@@ -421,7 +423,7 @@ fn an_incident_claims_no_more_than_its_logs_show() {
     let (_, page) =
         headed(&folder, &format!("scenario import {logs}"), "Two hosts may have owned the same lease for 71 seconds");
     let (plain, _) = page.split_once("For engineers").expect("it has this part");
-    assert!(!page.contains("What the lease prevented") && !plain.contains("node1 was given"), "{page}");
+    assert!(!page.contains("What the lease prevented") && !plain.contains("node1 acquired"), "{page}");
     let stated =
         "scenario import ROOT/tools/import/tests/data/restart/node2.sanlock.log --outage node2=15:30:00..15:35:00";
     headed(&folder, stated, "Leases may have been lost when node2 lost its storage");

@@ -14,13 +14,13 @@ fn answer_page_and_json_have_the_rules_the_bounds_and_what_is_left_out() {
     assert_eq!(output.status.code(), Some(0), "{}", transcript(&output));
     let (answer, page) = (unwrapped(&stdout(&output)), read(&folder.join("page.html")));
     for words in [
-        "The model checker stateright has tried every possible order of events",
-        "That proves these rules for this world",
+        "The model checker stateright explored every interleaving",
+        "The search of this world was exhaustive, and proves",
         "Two hosts never hold the lease at once",
-        "2 hosts ask for one lease, once each. They choose its owner by Disk Paxos",
+        "2 hosts request one lease, once each. Disk Paxos elects its owner",
         "a write that times out, and lands later or never (once)",
         "The search leaves out clocks, renewals and watchdogs",
-        "sanlock 3.8.5 breaks a rule here (ballot broken)",
+        "sanlock 3.8.5 violates an invariant here (ballot broken)",
     ] {
         assert!(answer.contains(words), "{words} in {answer}");
         assert!(page.contains(words), "{words} on the page");
@@ -44,9 +44,9 @@ fn a_world_with_time_says_which_io_takes_none_and_who_has_searched() {
     let answer = unwrapped(&stdout(&leaselab("check check-role-daemon-kills")));
     for words in [
         "leaselab's own model checker",
-        "slow I/O while a host takes a lease",
+        "slow I/O during an acquire",
         "any host but the first",
-        "setting io_timeout",
+        "different io_timeouts",
     ] {
         assert!(answer.contains(words), "{words} in {answer}");
     }
@@ -66,7 +66,7 @@ fn a_property_is_searched_past_the_violations_of_others() {
         assert_eq!(leaselab_in(folder, "replay found.trace --strict").status.code(), Some(0));
     }
     let only = stdout(&leaselab("check check-host-ids-equal --property I-GEN"));
-    assert!(only.starts_with("The rule I-GEN is not broken in any of"), "{only}");
+    assert!(only.starts_with("I-GEN is not violated in any of"), "{only}");
     assert_misuse(&leaselab("check check-host-ids-equal --property I-EX"), &["I-HOSTID, I-GEN", "found I-EX"]);
 }
 

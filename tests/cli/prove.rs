@@ -46,7 +46,7 @@ fn a_mixed_cluster_stays_red_and_is_called_mixed() {
         (checked.status, &proof["result"], &proof["failed_step"]["host"]),
         (1, &json!("not_proved"), &json!("B"))
     );
-    let mixed = ["a mixed cluster: A has hardened, B has sanlock_3_8_5"];
+    let mixed = ["a mixed cluster: A runs hardened, B runs sanlock_3_8_5"];
     assert_has(&checked.text, &mixed);
     assert_has(&std::fs::read_to_string(junit).unwrap(), &mixed);
     let report = leaselab::ModelCheck::new(text).profile(scenarios::ProfileName::Hardened).run().unwrap();
@@ -94,7 +94,10 @@ fn the_library_is_green_only_if_the_abstract_search_passes() {
     assert_has(&report.to_string(), &[" --prove"]);
     if is_deep() {
         let report = leaselab::ModelCheck::new(WORLD).prove().run().unwrap();
-        assert!(report.is_green() && report.warnings().iter().any(|it| it.contains("Assumed: ")), "{report}");
+        assert!(
+            report.is_green() && report.warnings().iter().any(|it| it.contains("no live host is considered dead")),
+            "{report}"
+        );
     }
 }
 
@@ -120,10 +123,22 @@ mod mutants {
     use crate::derived_verdicts::Checked;
     use crate::support::{folder, is_deep};
     use lease_core::mutants::Mutant;
+    use model::checker::ballots::proof::{BallotProof, Unproved};
+    use model::checker::search::Options;
+    use scenarios::{Case, ProfileName, Scenario};
 
+    /// The command skips the abstract search if another search has panicked, so this also runs it directly.
     fn assert_fails_an_obligation(name: &str) {
         let (checked, proof) = super::prove("mutants", super::WORLD, &format!(" --mutant {name}"));
         assert!(proof["failed_step"].is_object() || proof["result"] == "not_tried", "{name}: {}", checked.text);
+        if proof["result"] == "not_tried" {
+            let world = Scenario::parse("my", "my.toml", super::WORLD).unwrap();
+            let mutant = Mutant::ALL.iter().copied().find(|mutant| mutant.name() == name);
+            let mut proof =
+                BallotProof::new(Case::new(&world, ProfileName::Hardened, 0).with(mutant).setup.into()).unwrap();
+            let result = proof.run(0, &Options::default(), &|_| (), &false.into());
+            assert!(matches!(result, Err(Unproved::Failed(_))), "{name}: {result:?}");
+        }
     }
 
     #[test]

@@ -269,7 +269,7 @@ fn what_emulated_hosts_cannot_repeat_is_refused_by_name_before_anything_starts()
     let cases = [
         (
             format!("{group}[[event]]\nat = \"5s\"\nhost = \"A\"\ndo = \"reads-fail\"\n"),
-            "x.toml:3: expected an event that emulated hosts can repeat, found `reads-fail`",
+            "x.toml:3: expected an event that emulated hosts can reproduce, found `reads-fail`",
         ),
         (format!("{group}[[event]]\nat = \"5s\"\ndo = \"cut\"\nstate = \"gone\"\n"), "`cut` with another state"),
         (format!("{group}[[event]]\nat = \"5s\"\ndo = \"list-group\"\nprocedure = \"pray\"\n"), "found \"pray\""),
@@ -286,8 +286,14 @@ fn what_emulated_hosts_cannot_repeat_is_refused_by_name_before_anything_starts()
         assert_misuse(&leaselab_in(&folder, "confirm x.toml --cluster"), &[message]);
     }
     assert_misuse(&leaselab_in(&folder, "confirm --cluster"), &["expected one scenario"]);
-    assert_misuse(&leaselab_in(&folder, "confirm lvm-storage-lost --cluster --outputs ."), &["a new or empty folder"]);
-    assert_misuse(&leaselab_in(&folder, "confirm lvm-storage-lost --cluster --overlay none"), &["expected a folder"]);
+    assert_misuse(
+        &leaselab_in(&folder, "confirm lvm-storage-lost --cluster --outputs ."),
+        &["a new or empty directory"],
+    );
+    assert_misuse(
+        &leaselab_in(&folder, "confirm lvm-storage-lost --cluster --overlay none"),
+        &["expected a directory"],
+    );
     let without_qemu =
         command(LEASELAB, "confirm lvm-storage-lost --cluster").current_dir(&folder).env("PATH", "/nowhere").output();
     assert_misuse(&without_qemu.expect("it starts"), &["its package is qemu-system-x86"]);

@@ -1,5 +1,5 @@
-//! Holds the reports in `docs/findings/reports` to the sessions that emulated hosts have run. Only the ignored test
-//! starts guests.
+//! Compares the bug reports in `docs/findings/reports` and the transcripts in `real/cluster/reports` with the sessions
+//! that emulated hosts have run. Only the ignored test starts guests.
 
 use crate::support::{folder, json, read, root};
 use cluster::{Image, Session, SessionStep, Suite, Watch};
@@ -7,8 +7,11 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
+const DIRECTORIES: [&str; 2] = ["docs/findings/reports", "real/cluster/reports"];
+
 fn page_of(report: &str) -> String {
-    read(&root().join(format!("docs/findings/reports/{report}.md")))
+    let paths = DIRECTORIES.map(|directory| root().join(format!("{directory}/{report}.md")));
+    read(paths.iter().find(|path| path.exists()).expect(report))
 }
 
 fn record_of(report: &str) -> PathBuf {
@@ -33,7 +36,9 @@ fn quotes(quoted: &[String], output: &[String]) -> bool {
 #[test]
 fn the_hosts_have_run_the_commands_of_each_report_and_printed_its_output() {
     let mut pages = Vec::new();
-    crate::book::files(&root().join("docs/findings/reports"), "md", &mut pages);
+    for directory in DIRECTORIES {
+        crate::book::files(&root().join(directory), "md", &mut pages);
+    }
     let names: Vec<_> = pages.iter().filter_map(|page| page.file_stem()?.to_str()).collect();
     for finding in reports::findings::ALL {
         assert!(finding.report.is_none_or(|report| names.contains(&report)), "{}", finding.scenario);

@@ -6,15 +6,15 @@ use crate::support::{depth, folder, is_misuse, leaselab, leaselab_in, read, root
 pub(crate) const RECIPES: [(&str, &str, Option<&str>); 12] = [
     ("controller-failover", "vm1 was killed", Some("runs, for up to 90 s")),
     ("migration-in-outage", "vm1 was killed", Some("down in all")),
-    ("management-network-lost", "vm1 was down", Some("No rule was broken")),
-    ("wrong-confirmation", "Two copies of vm1 wrote", Some("No rule was broken")),
+    ("management-network-lost", "vm1 was down", Some("No invariant was violated")),
+    ("wrong-confirmation", "Two copies of vm1 wrote", Some("No invariant was violated")),
     ("endless-queue", "The watchdog reset node1", Some("sanlock killed")),
     ("host-dies", "vm1 was down", None),
-    ("package-upgrade", "node1 wrote to volume vg0/data after", Some("No rule was broken")),
+    ("package-upgrade", "node1 wrote to volume vg0/data after", Some("No invariant was violated")),
     ("lvm-controller-failover", "node1 lost the lock", Some("runs, for up to 90 s")),
     ("lvm-paths-lost", "The watchdog reset node1", Some("sanlock took the lock")),
     ("lvm-watchdog-off", "node1 wrote to volume vg0/data after", Some("The watchdog reset")),
-    ("lvm-rolling-reboot", "vg0/data was down", Some("No rule was broken")),
+    ("lvm-rolling-reboot", "vg0/data was down", Some("No invariant was violated")),
     ("incus-healing", "node1 wrote to volume pool/virtual-machines_web.block after", Some("down in all")),
 ];
 

@@ -1,5 +1,6 @@
 //! Tests that an answer blames only what has acted in its run, and that its remedy does no harm.
 
+use crate::support::own_file::with_file;
 use crate::support::{assert_has, folder, leaselab_in, path, printed, read, root, run, unwrapped};
 
 const VM: &str = "resource = [{ name = 'db' }]\nvm = [{ name = 'db', on = 'A', lease = 'db' }]\n\
@@ -47,7 +48,7 @@ fn tune_warns_of_different_watchdogs_before_and_during_a_change() {
     let folder = folder("remedies-watchdogs");
     for more in ["", "--lvm", "--scenario my.toml"] {
         let text = run(&folder, &format!("tune --length 30s --watchdog 100 {more}"), 0);
-        assert_has(&text, &["different watchdog timeouts, two can own one lease. So first shut down"]);
+        assert_has(&text, &["different watchdog timeouts can own the same lease. So first shut down"]);
     }
     for seconds in [60, 100] {
         let line = format!(
@@ -70,7 +71,7 @@ fn a_budget_that_ends_with_the_witness_decides_only_for_the_catalogue() {
     // On a very busy computer, the budget even stops a witness.
     let is_stopped = |text: &str| text.contains(" s of seed ");
     assert!(
-        (text.contains("the budget was spent on the seeds") || is_stopped(&text)) && !text.contains("did not show"),
+        (text.contains("the budget was spent on the seeds") || is_stopped(&text)) && !text.contains("was not found"),
         "{text}"
     );
     let output = leaselab_in(&folder, &format!("simulate write-lands-twice {OLD} --budget 1ms"));
@@ -120,7 +121,7 @@ fn a_short_cut_beside_a_power_loss_strands_no_vm() {
              {{ at = '100s', host = 'A', do = 'power-loss' }}]"
         );
         let text = failure("stranded", &file, OLD);
-        assert_eq!(text.contains("Use a storage that outlives"), is_stranded, "{text}");
+        assert_eq!(text.contains("Use storage that outlives"), is_stranded, "{text}");
         assert_eq!(text.contains("must wait for 140 s"), !is_stranded, "{text}");
     }
 }
@@ -187,10 +188,7 @@ fn a_lease_is_advised_only_with_a_wait_that_ends_in_time() {
              event = [{{ at = '6min', host = 'A', do = 'power-loss' }}]\nexpect.max_downtime = '5min'\n"
         );
         std::fs::write(folder.join("my.toml"), text).unwrap();
-        assert_has(
-            &run(&folder, "simulate my.toml --seed 0", 1),
-            &[&format!("--set lease=true,{wait}"), "With it, set"],
-        );
+        assert_has(&run(&folder, "simulate my.toml --seed 0", 1), &[&format!("--set lease=true,{wait}"), ". Also set"]);
     }
 }
 
@@ -205,5 +203,41 @@ fn a_lease_on_sanlock_5_1_is_advised_with_the_wait_after_a_join() {
         std::fs::write(folder.join("my.toml"), text).unwrap();
         let text = unwrapped(&run(&folder, "simulate my.toml --seed 0", 1));
         assert!(text.contains("--set lease=true") && text.contains("has just joined") == has_bug, "{text}");
+    }
+}
+
+/// Returns the output for a VM whose host dies, after these `events`, and which is then down for too long.
+fn slow_failover(name: &str, settings: &str, events: &str) -> String {
+    let text = format!(
+        "run = {{ profile = 'sanlock_3_8_5', duration = '12min' }}\n{settings}\n\
+         event = [{events}{{ at = '6min', host = 'A', do = 'power-loss' }}]"
+    );
+    unwrapped(&run(&with_file(&format!("advice-{name}"), &text), "simulate my.toml --seeds 40", 1))
+}
+
+#[test]
+fn the_advice_names_the_wait_of_each_storage_and_the_bug_of_each_release() {
+    let settings =
+        "storage = [{ no_path_retry = 'queue' }, { name = 'nas', kind = 'nfs', hard = true, io = 'threads' }]
+        vm = [{ storage = 'nas' }]\nexpect.max_downtime = '5min'";
+    assert_has(&slow_failover("storages", settings, ""), &["a lease", "`no_path_retry = 16`", "`soft,timeo="]);
+    let settings = "host = [{}, { profile = 'sanlock_5_1' }, {}]\nvm = [{}]\nexpect.max_downtime = '5min'";
+    assert_has(&slow_failover("releases", settings, ""), &["--set lease=true", "has just joined"]);
+}
+
+#[test]
+fn a_faster_failover_is_not_bought_with_new_harm() {
+    let settings = "storage = [{ kind = 'nfs', hard = true, io = 'threads' }]\nvm = [{ lease = 'R1' }]
+        expect.max_downtime = '140s'";
+    assert_has(&slow_failover("hard-mount", settings, ""), &["--set io_timeout=", "`soft,timeo="]);
+    let pinned = format!("host = [{}]", ["{ profile = 'sanlock_3_8_5' }"; 3].join(", "));
+    for (limit, hosts) in [(280, ""), (290, ""), (280, &pinned)] {
+        let settings = format!(
+            "cluster = {{ io_timeout = 16, no_path_retry = 20 }}\nvm = [{{ name = 'db', lease = 'R1' }}]\n\
+             expect = {{ max_downtime = '{limit}s', never = ['kill'] }}\n{hosts}"
+        );
+        let text = slow_failover("outage", &settings, "{ at = '2min', do = 'cut', lasts = '93s' }, ");
+        // The first kills the VM in the outage, and the second allows two owners with sanlock 5.1.1.
+        assert!(!text.contains("Set `io_timeout = 1") && !text.contains("watchdog=30"), "{text}");
     }
 }

@@ -593,7 +593,7 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         input: |_, evidence| tune_for("ovirt", if evidence { 290 } else { 400 }),
     },
     Advice {
-        words: "So first shut down the VMs and all else that uses the leases, and stop the lockspace",
+        words: "So first shut down the VMs and anything else that uses leases, and stop the lockspace",
         evidence: "the recommended io_timeout is not the present one",
         source: "the scenario mixed-io-timeouts",
         input: |_, evidence| format!("tune --length 75s --io-timeout {}", if evidence { 10 } else { 13 }),
@@ -730,7 +730,7 @@ const MENTIONS: [&str; 14] = [
     "lock-start|--lock-start|--lockstart",
     // The account of a run.
     "lvmlockctl --drop {group} gave up",
-    "Repeat the command without `--lockopt adopt`",
+    "Rerun the command without `--lockopt adopt`",
     "`systemctl restart`",
     // These are no services of locks.
     "systemctl restart ovirt-engine",

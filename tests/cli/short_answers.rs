@@ -14,7 +14,7 @@ fn the_usual_answers_are_short_and_say_why_they_pass() {
     for (call, status, lines_max, words) in [
         ("simulate known.toml --seed 28", 0, 30, expected),
         ("simulate new.toml --seed 28 --trace run.trace", 1, 33, "leaselab expect new.toml"),
-        ("simulate known.toml --profile hardened --seeds 20", 0, 9, "max_downtime that you set"),
+        ("simulate known.toml --profile hardened --seeds 20", 0, 9, "exceeds a max_downtime"),
         ("simulate vm.toml --seeds 10", 0, 8, forbid),
         ("replay run.trace", 0, 24, "so the exit status is 0"),
         ("replay run.trace --expect holds --profile hardened", 0, 7, "The test passes."),
@@ -61,5 +61,7 @@ fn a_guessed_word_gets_its_hint_in_each_place() {
             assert_misuse(&leaselab_in(&folder, "simulate own.toml"), &[hint]);
         }
     }
+    std::fs::write(folder.join("own.toml"), "[faults.crash]").unwrap();
+    assert_misuse(&leaselab_in(&folder, "simulate own.toml"), &["for host crashes, put power-loss"]);
     is_misuse("import node1.status", &["leaselab scenario import"]);
 }

@@ -25,31 +25,31 @@ fn simulate_explains_two_owners() {
             This is a simulation of sanlock 3.8.5 (sanlock_3_8_5).
             From 5:22 to 6:39, host A and host C both used lease R1.
 
-              1. 4:02  Host A was given lease R1.
+              1. 4:02  Host A acquired lease R1.
               2. 4:40  sanlock was killed on host A. The programs there kept running.
-              3. 5:19  sanlock was started again on host A. It had no record of the leases
-                       that programs there held.
-              4. 5:22  Host C was given lease R1. The owner's sanlock had begun afresh, so
-                       its old leases counted as free. Host A still used it.
+              3. 5:19  sanlock was restarted on host A. It had no record of the leases that
+                       programs there held.
+              4. 5:22  Host C acquired lease R1. The owner's sanlock had rejoined, so its
+                       old leases counted as free. Host A still used it.
               5. 6:39  The watchdog reset host A. One owner was left.
 
-            Why it happened. The software has a flaw: sanlock frees its old leases at once
-            after a restart, even if programs still use them (by default in 3.9.5 and 5.1.1,
-            and in 3.8.5 if our_host_name is set in sanlock.conf). In this run,
-            our_host_name is "hostA" on host A and "hostC" on host C. leaselab chooses such
-            a name if the scenario sets none.
+            Why it happened. This is a known bug: sanlock frees its old leases at once after
+            a restart, even if programs still use them (by default in 3.9.5 and 5.1.1, and
+            in 3.8.5 if our_host_name is set in sanlock.conf). In this run, our_host_name is
+            "hostA" on host A and "hostC" on host C. leaselab chooses such a name if the
+            scenario sets none.
 
             What to do. Before sanlock starts again on a host, end every program there that
             uses a lease, or reboot the host. This advice was not tested on this run.
 
-            The fix for sanlock. It would have to wait after a restart until its old leases
+            The fix for sanlock. The code must wait after a restart until its old leases
             have expired, unless the whole host has rebooted.
 
             The real sanlock 3.8.5, 3.9.5 and 5.1.1 failed in the same way, on a simulated
             disk. It was also seen on emulated hosts that run the real programs.
             To try the sanlock installed here: leaselab confirm daemon-crash --property I-EX
 
-            The scenario lists such a failure under [expect], so it counts as exit status 0.
+            The scenario accepts this failure under [expect], so it counts as exit status 0.
             daemon-crash (sanlock_3_8_5), seed 0: I-EX is violated, as expected
             Faults that took effect in this run: 1 kill-daemon.
             Again: leaselab simulate daemon-crash --profile sanlock_3_8_5 --seed 0
@@ -81,10 +81,10 @@ fn simulate_explains_two_copies_of_a_machine() {
             from starting it.
 
             What to do. Give the VM a lease. A second copy then cannot start while the first
-            one holds it. With this change, the simulated run no longer fails. 8 of the
-            gate's runs pass, too.
+            one holds it. With this change, the simulated run no longer fails. leaselab also
+            tried it in 8 gate runs; none failed.
 
-            The scenario lists such a failure under [expect], so it counts as exit status 0.
+            The scenario accepts this failure under [expect], so it counts as exit status 0.
             vm-false-confirmation (without_leases), seed 92: I-ONE is violated, as expected
             Faults that took effect in this run: 1 confirm-rebooted, 1 cut-link.
             Again: leaselab simulate vm-false-confirmation --profile without_leases --seed 92
@@ -99,21 +99,21 @@ fn simulate_explains_a_failover() {
         expect![[r#"
             status 0
             db was killed when host A lost its storage.
-            This is a simulation of a repaired sanlock that only leaselab has (hardened).
+            This is a simulation of sanlock with leaselab's own fixes (hardened).
             db was down for 2 min 17 s, from 1:30 to 3:47.
             sanlock killed 1 VM.
 
               1. 1:30  Host A lost its storage.
-              2. 2:39  Host A lost its leases, and began to end their programs. Its last
+              2. 2:39  Host A lost its leases, and began to stop their holders. Its last
                        renewal was 80 seconds old.
               3. 2:56  db was killed by sanlock on host A.
               4. 3:47  db began to run on host B.
-              5. 6:30  The storage of host A answered again.
+              5. 6:30  The storage of host A responded again.
 
             What to do. If you cannot accept this downtime, `leaselab what-if` shows whether
             other settings shorten it.
 
-            sanlock kills to prevent a split brain, so that fails a run only if you forbid
+            sanlock kills to prevent a split brain, so a kill fails a run only if you forbid
             it: set never = ["kill"] or max_downtime under [expect] in the scenario.
             Faults that took effect in this run: 1 cut.
             A fault hit a host that ran a VM or held a lease in this run.
@@ -129,10 +129,10 @@ fn simulate_sums_up_seeds_that_hold() {
         expect![[r#"
             status 0
             No split brain in 20 runs. A lease was down in 15 of 20 runs, for up to 202 s.
-            This is a simulation of a repaired sanlock that only leaselab has (hardened).
-            sanlock 3.8.5 does worse here: a host can report a wrong state of another.
+            This is a simulation of sanlock with leaselab's own fixes (hardened).
+            sanlock 3.8.5 does worse here: a host can misreport another host's state.
             The median downtime was 147 s. 2 downtimes lasted to the end of the run.
-            Downtime fails a run only above the max_downtime that you set under [expect].
+            Downtime fails a run only if it exceeds a max_downtime set under [expect].
             With 95 % confidence, fewer than 1 in 6 further runs would fail.
             Faults that took effect in 20 runs: 16 power-loss.
             A fault hit a host that held a lease in 15 of 20 runs.
@@ -150,7 +150,7 @@ fn simulate_sums_up_several_scenarios() {
             status 3
             Not decided: 1 of 3 verdicts.
 
-            Not decided: an expected violation did not show in 5 runs.
+            Not decided: an expected violation was not found in 5 runs.
             A lease was down in 3 of 5 runs, for up to 160 s. The median downtime was 137 s.
             1 downtime lasted to the end of the run.
             power-loss (sanlock_3_8_5): expected violated I-STATUS, found no violation in 5
@@ -159,11 +159,11 @@ fn simulate_sums_up_several_scenarios() {
 
             Host A used its lease 3 min 14 s too long.
             This is a simulation of sanlock 3.8.5 (sanlock_3_8_5).
-            At 3:31, host A still used lease R1, although it had not renewed for so long
-            that it counted as dead. From then on another host may take the lease.
+            At 3:31, host A still used lease R1, although its last renewal was so old that
+            it counted as dead. From then on another host may take the lease.
 
               1. 1:12  Host A lost its storage.
-              2. 2:32  Host A lost its leases, and began to end their programs. Its last
+              2. 2:32  Host A lost its leases, and began to stop their holders. Its last
                        renewal was 80 seconds old.
               3. 2:43  Host A could not renew its leases. The reason: the storage did not
                        answer in time.
@@ -171,36 +171,38 @@ fn simulate_sums_up_several_scenarios() {
                        then.
               5. 6:45  Host A stopped using lease R1.
 
-            What to do. Add `--report FILE` for a page that looks for the cause and a cure.
+            What to do. Add `--report FILE` for an HTML report that looks for a cause and a
+            fix.
 
             The real sanlock 3.8.5 failed in the same way, on a simulated disk.
             To try the sanlock installed here: leaselab confirm no-watchdog --property I-WD
 
-            The scenario lists such a failure under [expect], so it counts as exit status 0.
+            The scenario accepts this failure under [expect], so it counts as exit status 0.
             no-watchdog (sanlock_3_8_5), seed 0: I-WD is violated, as expected
             Faults that took effect in this run: 1 cut, 1 ignore-term, 1 slow-death.
             Again: leaselab simulate no-watchdog --profile sanlock_3_8_5 --seed 0
 
-            Host B refused lease R1 for a reason that was not true.
+            Host B refused lease R1 for a false reason.
             This is a simulation of sanlock 3.8.5 (sanlock_3_8_5).
             At 4:41, host B refuses R1 because another host owns it, but no live host has
-            owned it since the request at 4:41. Programs act on these answers.
+            owned it since the request at 4:41. Programs act on these replies.
 
               1. 0:49  Host B lost its storage.
               2. 1:11  Host A lost its storage.
               3. 2:14  Host C lost its storage.
               4. 2:30  Host B lost power.
               5. 4:38  Host B joined again with host id 2.
-              6. 4:41  Host B asked for lease R1.
-              7. 4:41  Host B refused lease R1 for a reason that was not true.
+              6. 4:41  Host B requested lease R1.
+              7. 4:41  Host B refused lease R1 for a false reason.
 
-            What to do. Add `--report FILE` for a page that looks for the cause and a cure.
+            What to do. Add `--report FILE` for an HTML report that looks for a cause and a
+            fix.
 
             The real sanlock 3.8.5 failed in the same way, on a simulated disk.
             To try the sanlock installed here:
             leaselab confirm mixed-io-timeouts --property I-ANS
 
-            The scenario lists such a failure under [expect], so it counts as exit status 0.
+            The scenario accepts this failure under [expect], so it counts as exit status 0.
             mixed-io-timeouts (sanlock_3_8_5), seed 1: I-ANS is violated, as expected
             Faults that took effect in this run: 3 cut, 1 power-loss.
             Again: leaselab simulate mixed-io-timeouts --profile sanlock_3_8_5 --seed 1
@@ -215,20 +217,18 @@ fn check_counts_the_states_of_a_world_that_holds() {
         "check check-ballots-2",
         expect![[r#"
             status 0
-            No rule is broken in any of 28,720 states.
-            This is a model check of a repaired sanlock that only leaselab has (hardened).
-            The model checker stateright has tried every possible order of events. Here, 2
-            hosts ask for one lease, any number of times. They choose its owner by Disk
-            Paxos.
-            That proves these rules for this world: I-EX, I-AGREE, I-DUR.
+            No invariant is violated in any of 28,720 states.
+            This is a model check of sanlock with leaselab's own fixes (hardened).
+            The model checker stateright explored every interleaving. In this world, 2 hosts
+            request one lease, any number of times. Disk Paxos elects its owner.
+            The search of this world was exhaustive, and proves: I-EX, I-AGREE, I-DUR.
             Not tested. The search leaves out clocks, renewals and watchdogs (each host is
-            told who is alive); crashes; leases that hosts share on purpose; a third host; a
-            second program on a host; 9 faults of I/O that --verbose lists, such as a read
-            that times out.
-            The proof is not about a sanlock that you can install.
-            The model of sanlock 3.8.5 breaks a rule here (ballot broken):
+            told who is alive); crashes; shared leases; a third host; a second program on a
+            host; 9 I/O faults, such as a read that times out (see --verbose).
+            The proof does not apply to any released sanlock.
+            The model of sanlock 3.8.5 violates an invariant here (ballot broken):
               leaselab check check-ballots-2 --profile sanlock_3_8_5
-            The model of sanlock 5.1.1 breaks a rule here (ballot broken):
+            The model of sanlock 5.1.1 violates an invariant here (ballot broken):
               leaselab check check-ballots-2 --profile sanlock_5_1
             check-ballots-2 (hardened): complete: no violation in any of 28720 states
         "#]],
@@ -242,40 +242,39 @@ fn check_explains_a_violation() {
         expect![[r#"
             status 1
             Two ballots chose different owners for lease R1.
-            This is a model check of a repaired sanlock that only leaselab has (hardened).
-            At 3:18, version 1 of lease R1 had two winners: host A before it rejoined, and
-            host A after that. Two hosts could then own the lease at once.
+            This is a model check of sanlock with leaselab's own fixes (hardened).
+            At 3:18, version 1 of lease R1 had two winners: the old and the new generation
+            of host A. Two hosts could then own the lease at once.
 
-              1. 1:50  Host A voted for itself (as it was before it rejoined) as the owner
-                       of version 1, and won. It sent the result to the owner record, but
-                       that write never arrived there.
+              1. 1:50  Host A voted for itself (in its old generation) as the owner of
+                       version 1, and won. Its write of the result to the leader record
+                       never landed.
               2. 1:50  Host A lost power.
               3. 2:10  Host A joined again with host id 1.
-              4. 3:18  Host A began another ballot, and erased its vote for itself (as it
-                       was before it rejoined). Disk Paxos demands that a host keeps its
-                       vote.
+              4. 3:18  Host A began another ballot, and erased its vote for itself (in its
+                       old generation). Disk Paxos requires a host to keep its vote.
               5. 3:18  Host A voted for itself as the owner of version 1, and won. It had
                        found no other vote on the disk.
-              6. 3:18  Version 1 of lease R1 had two winners: host A before it rejoined, and
-                       host A after that.
+              6. 3:18  Version 1 of lease R1 had two winners: the old and the new generation
+                       of host A.
 
-            Why it happened. A vote was erased, so version 1 got two winners: host A before
-            it rejoined, and host A after that.
+            Why it happened. A vote was erased, so version 1 had two winners: the old and
+            the new generation of host A.
             check-ballots-2-crashes (hardened): I-AGREE is violated, but no violation was
             expected
             Again: leaselab check check-ballots-2-crashes --profile hardened --without own_vote
 
-            Of leaselab's fixes to sanlock, this search has switched off own_vote.
-            The model checker stateright has found this counterexample in 1,408 states,
+            This search switched off these fixes to sanlock: own_vote.
+            The model checker stateright found this counterexample after 1,408 states,
             checking I-EX, I-AGREE, I-DUR.
-            Bounds of this counterexample's world. Here, 2 hosts ask for one lease, any
-            number of times. They choose its owner by Disk Paxos. These faults may happen: a
-            host crashes and comes back (any number of times).
-            This search has no clock, so only the order of the steps counts.
+            Bounds of the search. In this world, 2 hosts request one lease, any number of
+            times. Disk Paxos elects its owner. Possible faults: a host crashes and rejoins
+            (any number of times).
+            This search has no clock, so only the order of the steps matters.
 
-            What to do. Where a fix is off, the engine acts as sanlock 3.8.5 does. Search
+            What to do. Disabling a fix restores that behaviour of sanlock 3.8.5. Search
             again with all fixes, to see whether they prevent this.
-            Add `--report FILE` for a page that looks for the cause and a cure.
+            Add `--report FILE` for an HTML report that looks for a cause and a fix.
         "#]],
     );
 }
@@ -290,21 +289,21 @@ fn tune_recommends_from_an_assumption() {
             Set io_timeout to 13 seconds.
             io_timeout 13 is the shortest with which a host loses its leases at most 0.1
             times per year, if outages are as assumed. The price is a slower failover: a
-            lease of a dead host is free after about 165 s instead of 141 s.
+            dead host's lease is free after about 165 s instead of 141 s.
 
-            You expect 12 outages per host and year (lognormal, median 8 s, spread 1).
+            You expect 12 outages per host per year (lognormal, median 8 s, spread 1).
 
-            What to do. While hosts have different io_timeouts, two can own one lease. So
-            first shut down the VMs and all else that uses the leases, and stop the
+            What to do. Two hosts with different io_timeouts can own the same lease. So
+            first shut down the VMs and anything else that uses leases, and stop the
             lockspace (the shared area of leases) on all hosts. Then, on each host:
             * For oVirt, set `io_timeout = 13` under [sanlock] in
               /etc/vdsm/vdsm.conf.d/zz-io_timeout.conf.
             * For LVM and Incus, start lvmlockd with `--sanlock-timeout 13`.
             * For libvirt with auto_disk_leases, set `io_timeout = 13` in
               /etc/libvirt/qemu-sanlock.conf.
-            * For a <lease> of libvirt, change the script or unit that joins at boot to
+            * For libvirt with <lease>, change the script or unit that joins at boot to
               `sanlock client add_lockspace -o 13`.
-            How long I/O waits for the storage must fit the io_timeout:
+            Also match the storage timeouts to the io_timeout:
             * For NFS, mount with `soft,timeo=130,retrans=7`. In oVirt, set Timeout 130 in
               each domain's Custom Connection Parameters, and set Retransmissions 7 in the
               same place. nfs(5) warns that `soft` can corrupt data silently. Use it only if
@@ -318,8 +317,8 @@ fn tune_recommends_from_an_assumption() {
             Not tested. The advice is calculated, and adds no safety margin. It assumes
             io_timeout 10 today, a watchdog timeout of 60 s, sanlock 3.8.5, and no hosted
             engine in oVirt. oVirt's developers have tested oVirt only with io_timeout 10.
-            To have the advice simulated, describe your cluster, as in `--product ovirt
-            --storage nfs`.
+            To simulate the advice, describe your cluster, as in `--product ovirt --storage
+            nfs`.
             To write a file that tests this advice, run (for Incus, add --lvm):
             leaselab tune --outages 12 --length lognormal:8s:1 --scenario outage.toml
         "#]],
@@ -334,32 +333,32 @@ fn tune_recommends_from_logs() {
             status 0
             A host lost its leases in 1 of 2 outages.
             Consider io_timeout 25, judging by 2 outages in 8.4 minutes.
-            io_timeout 25 would have survived all that was seen (the longest outage lasted
-            123 to 143 s, on 17 Dec 2026). The price is a slower failover: a lease of a dead
-            host is free after about 261 s instead of 141 s.
+            io_timeout 25 would have survived every observed outage (the longest outage
+            lasted 123 to 143 s, on 17 Dec 2026). The price is a slower failover: a dead
+            host's lease is free after about 261 s instead of 141 s.
 
             tune found 2 outages in 8.4 minutes of logs from 2 hosts:
-              17 Dec 2026 15:23:03  The storage of node1 was away for 18 to 39 s
+              17 Dec 2026 15:23:03  The storage of node1 was down for 18 to 39 s
                   (sanlock.log).
-              17 Dec 2026 15:24:02  The storage of node1 was away for 123 to 143 s
+              17 Dec 2026 15:24:02  The storage of node1 was down for 123 to 143 s
                   (sanlock.log). The host lost its leases at 15:25:02.
             Not counted as an outage: on node2, programs were killed at 17 Dec 2026
             15:26:11, because the host was leaving the lockspace
-            6f0c1d52-3b1e-4a57-9d7f-0c5d2b9a1e01 (a shared area of leases). No line shows
-            that the storage of this lockspace had failed.
+            6f0c1d52-3b1e-4a57-9d7f-0c5d2b9a1e01 (a shared area of leases). No log line
+            shows a storage failure in this lockspace.
             The hosts have io_timeout 10 today.
 
-            What to do. While hosts have different io_timeouts, two can own one lease. So
-            first shut down the VMs and all else that uses the leases, and stop the
+            What to do. Two hosts with different io_timeouts can own the same lease. So
+            first shut down the VMs and anything else that uses leases, and stop the
             lockspace (the shared area of leases) on all hosts. Then, on each host:
             * For oVirt, set `io_timeout = 25` under [sanlock] in
               /etc/vdsm/vdsm.conf.d/zz-io_timeout.conf.
             * For LVM and Incus, start lvmlockd with `--sanlock-timeout 25`.
             * For libvirt with auto_disk_leases, set `io_timeout = 25` in
               /etc/libvirt/qemu-sanlock.conf.
-            * For a <lease> of libvirt, change the script or unit that joins at boot to
+            * For libvirt with <lease>, change the script or unit that joins at boot to
               `sanlock client add_lockspace -o 25`.
-            How long I/O waits for the storage must fit the io_timeout:
+            Also match the storage timeouts to the io_timeout:
             * For NFS, mount with `soft,timeo=250,retrans=6`. In oVirt, set Timeout 250 in
               each domain's Custom Connection Parameters, and set Retransmissions 6 in the
               same place. nfs(5) warns that `soft` can corrupt data silently. Use it only if
@@ -372,9 +371,9 @@ fn tune_recommends_from_logs() {
 
             Not tested. The advice is calculated, and adds no safety margin. It assumes a
             watchdog timeout of 60 s, sanlock 3.8.5, and no hosted engine in oVirt. oVirt's
-            developers have tested oVirt only with io_timeout 10. To have the advice
-            simulated, describe your cluster, as in `--product ovirt --storage nfs`.
-            8.4 minutes of logs show what happened, and not how often it happens. sanlock
+            developers have tested oVirt only with io_timeout 10. To simulate the advice,
+            describe your cluster, as in `--product ovirt --storage nfs`.
+            8.4 minutes of logs show what happened, but not how often it happens. sanlock
             logs nothing while all is well, so logs can cover more time than their lines
             show. If yours do, state that time, as in `--observed 365d`. Logs of more hosts
             help, too.
@@ -393,8 +392,8 @@ fn what_if_compares_two_timeouts() {
             With each setting, a VM was killed 20 times in 20 runs.
             io_timeout=10 has the shortest downtime.
 
-            The outage lasts 300 s. Each setting got 20 runs of vm-storage-loss with sanlock
-            3.8.5. Each run moves the outage to a new moment.
+            The outage lasts 300 s. Each setting had 20 runs of vm-storage-loss with sanlock
+            3.8.5. The outage's start time varies by run.
 
                                    io_timeout=10  io_timeout=20
                                    ^ least bad
@@ -402,19 +401,19 @@ fn what_if_compares_two_timeouts() {
             VMs killed per run     1.00           1.00
             Median downtime        145 s          303 s
 
-            No run had a reset of a host or two owners of a lease.
+            No run had a host reset or two owners of a lease.
 
             What to do. Consider io_timeout 51. It is the shortest that survives an outage
-            of 300 s, whenever that begins. The price is a slower failover: a lease of a
-            dead host is free after about 469 s instead of 141 s. With multipath, also set
+            of 300 s, whenever it starts. The price is a slower failover: a dead host's
+            lease is free after about 469 s instead of 141 s. With multipath, also set
             `no_path_retry 68` under overrides, and set `polling_interval 5` under defaults,
             in a file in /etc/multipath/conf.d. Never change the io_timeout host by host, or
             two hosts can own one lease. `leaselab tune` says where to set it, and how.
             Warning: with sanlock 5.1.1, do not use an io_timeout above 29. That release has
             a bug: a host that has just joined the cluster can then take the lease of a
-            healthy host although nothing has failed, and both keep it. This can happen with
-            oVirt and libvirt, and with LVM only on very slow storage. sanlock 3.8.5 does
-            not have this bug.
+            healthy host even without a fault, and both keep it. This can happen with oVirt
+            and libvirt, and with LVM only on very slow storage. sanlock 3.8.5 does not have
+            this bug.
 
             Not tested. The runs cover only this scenario, and not your real hosts.
         "#]],

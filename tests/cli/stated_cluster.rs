@@ -143,7 +143,7 @@ fn the_quick_answer_says_what_it_has_assumed() {
         "boot disk",
         "oVirt's developers have tested oVirt only with io_timeout 10",
         "sanlock 3.8.5, no hosted engine in oVirt",
-        "on one test cluster",
+        "on one iSCSI test cluster",
         "`--product ovirt --storage nfs`",
     ];
     check(&text, &has, &["mount option", "into maintenance"]);
@@ -183,7 +183,7 @@ fn advice_does_not_repeat_a_tune_whose_answer_is_in_the_file() {
     std::fs::write(folder.join("o.toml"), file.replace("threads", "native")).expect("it can be written");
     check(
         &run(&folder, "simulate o.toml --seed 0 --set hard=true", 1),
-        &["You have set hard=true with --set", "Use the settings in the scenario's file"],
+        &["You set hard=true with --set", "Use the settings in the scenario's file"],
         &["leaselab tune"],
     );
 }
@@ -232,7 +232,7 @@ fn only_a_stated_release_ends_the_warning_of_sanlock_5() {
 #[test]
 fn a_join_during_the_outage_needs_the_wait_at_each_boot() {
     let options = "--length 100s --product libvirt --storage iscsi --release 5.1.1";
-    let has = ["also at each later boot", "of 24 simulated joins during the outage went wrong"];
+    let has = ["also at each later boot", "of 24 simulated joins during the outage failed"];
     check(&advice(&folder("stated-join"), options), &has, &[]);
 }
 
@@ -283,7 +283,7 @@ fn another_watchdog_needs_a_sanlock_after_3_8_5() {
         let text = advice(&folder, &format!("--length 180s {cluster} --watchdog 120"));
         check(
             &text,
-            &["needs a sanlock after 3.8.5", "always 60 s", "`watchdog_fire_timeout = 120`"],
+            &["needs a sanlock newer than 3.8.5", "always 60 s", "`watchdog_fire_timeout = 120`"],
             &["hosts with sanlock 3.8.5"],
         );
     }

@@ -34,7 +34,7 @@ fn word_for(fault: &Action) -> &'static str {
         Action::Manager { .. } => "manager",
         Action::PowerLoss { .. } => "power",
         Action::KillDaemon { .. } | Action::KillWdmd { .. } => "killed",
-        Action::RestartWdmd { .. } => "started again",
+        Action::RestartWdmd { .. } => "was restarted",
         Action::Stall { .. } => "froze",
         Action::StopClock { .. } | Action::JumpClock { .. } | Action::SetDrift { .. } => "clock",
         Action::StepWallClock { .. } => "time of day",
@@ -120,7 +120,7 @@ fn a_split_brain_of_a_vm_has_both_faults_the_second_copy_and_advice() {
         "The manager lost contact with kvm1",
         "sanlock was killed on kvm1",
         "A second copy of pg was started on kvm2",
-        "kvm2 was given the lease of pg",
+        "kvm2 acquired the lease of pg",
     ];
     assert_in_order(
         &text,
@@ -190,5 +190,10 @@ fn a_flaw_that_the_ballot_does_not_show_is_not_its_cause() {
     let line = "simulate slow-writes-in-the-ballot --profile sanlock_3_8_5 --seed 177 --verbose";
     let answer = unwrapped(&stdout(&leaselab(line)));
     assert!(answer.contains("The sector now said that host B had released the lease."), "{answer}");
-    assert!(!answer.contains("outdated owner record") && !answer.contains("regressed_leader"), "{answer}");
+    assert!(
+        !answer.contains("stale leader record")
+            && !answer.contains("outdated leader record")
+            && !answer.contains("regressed_leader"),
+        "{answer}"
+    );
 }

@@ -76,25 +76,25 @@ fn red_headline(folder: &Path, arguments: &str) -> String {
     let first = text.lines().next().and_then(|line| line.strip_prefix("RED after ")?.split_once(" s: "));
     let headline = first.and_then(|(_, rest)| rest.strip_suffix('.')).unwrap_or_else(|| panic!("{text}"));
     assert!(read(&folder.join("pages/index.html")).contains(&format!("<h1>{headline}</h1>")), "{headline}");
-    assert!(!text.contains("An outage can break"), "{text}");
+    assert!(!text.contains("other harm can violate"), "{text}");
     headline.to_owned()
 }
 
 #[test]
 fn a_red_gate_begins_with_what_was_not_tested() {
     let headline = red_headline(&folder("stories-untested"), "ROOT/tests/data/untested/vm-never-runs.toml");
-    assert!(headline.ends_with("db never ran. 1 of 1 verdict went wrong"), "{headline}");
+    assert!(headline.ends_with("db never ran. 1 of 1 verdict failed"), "{headline}");
 }
 
 #[test]
 fn a_red_gate_begins_with_the_harm_that_the_file_does_not_accept() {
     let here = &folder("stories-accepted");
     let headline = red_headline(here, "ROOT/tests/data/untested/accepted-and-forbidden.toml");
-    assert_eq!(headline, "db was killed on node3. 1 of 1 verdict went wrong");
+    assert_eq!(headline, "db was killed on node3. 1 of 1 verdict failed");
 
     let both = read(&root().join("tests/data/untested/kill-then-two-copies.toml"));
     write(here, "own.toml", &format!("{both}\nsanlock_3_8_5 = {{ I-UP = 0 }}\n"));
-    assert_eq!(red_headline(here, "own.toml"), "Two copies of web wrote to one disk. 1 of 1 verdict went wrong");
+    assert_eq!(red_headline(here, "own.toml"), "Two copies of web wrote to one disk. 1 of 1 verdict failed");
 }
 
 #[test]
@@ -154,11 +154,11 @@ fn a_regression_test_says_which_run_it_tells() {
         |trace: &str| unwrapped(&run(here, &format!("replay {trace} --expect holds --sanlock /usr/sbin/sanlock"), 1));
     run(here, "simulate ROOT/tests/data/short-split-brain.toml --property I-EX --trace whole.trace", 1);
     let text = retest("whole.trace");
-    assert!(text.contains("were repeated with the real sanlock"), "{text}");
-    assert!(!text.contains("shrunk") && !text.contains("another run"), "{text}");
+    assert!(text.contains("were rerun with the real sanlock"), "{text}");
+    assert!(!text.contains("shrunk") && !text.contains("not the recorded run"), "{text}");
 
     let text = retest("ROOT/tests/data/mixed-io-timeouts.shrunk.trace");
-    assert!(text.contains("This is another run than the one in the trace") && !text.contains("trace ends"), "{text}");
+    assert!(text.contains("This is not the recorded run") && !text.contains("trace ends"), "{text}");
 }
 
 #[test]
@@ -176,5 +176,5 @@ fn a_page_that_is_cut_off_is_called_so() {
     assert_misuse(&leaselab_in(here, "replay cut.html"), &["is cut off after"]);
 
     write(here, "other.html", "<!doctype html>\n<p>Hello");
-    assert_misuse(&leaselab_in(here, "replay other.html"), &["another page"]);
+    assert_misuse(&leaselab_in(here, "replay other.html"), &["another HTML file"]);
 }

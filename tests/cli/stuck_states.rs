@@ -20,8 +20,8 @@ fn the_way_to_the_nearest_stuck_state_is_shown_with_its_reason() {
     let (groups, text) = stuck(&folder("stuck-migration"), "check-lvm-migration");
     assert_eq!(groups, [("orphan-of-inactive-volume".to_owned(), 1026), ("adoption-failed".to_owned(), 32)]);
     for part in [
-        "In 1,058 states the lease is stuck: no program can get it any more unless a host crashes.",
-        "The nearest is 3 steps from the start.",
+        "In 1,058 states the lease is stuck: no program can acquire it unless a host crashes.",
+        "The nearest such state is 3 steps from the start.",
         "For 1,026 of them the reason is known: lvmlockd was killed while it had the lock of a volume that was not \
          active.",
         "has 3 steps: 1. A begins lvchange -an vg0/db; it stops using volume vg0/db 2. lvmlockd is killed on A",

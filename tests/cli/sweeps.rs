@@ -1,6 +1,7 @@
 //! `what-if --sweep`.
 
 use crate::long_runs::interrupted_after;
+use crate::support::own_file::with_file;
 use crate::support::{
     assert_has, assert_misuse, folder, json, leaselab_in, path, read, root, run, stdout, unwrapped, width,
 };
@@ -35,7 +36,7 @@ fn the_edge_is_the_advice_of_tune_and_each_bad_point_can_be_repeated() {
     }
     assert_has(
         &read(&folder.join("s.html")),
-        &["good: 17 to 18", "The cost if a host dies", "The file has 10, outside"],
+        &["good: 17 to 18", "Failover time: the wait", "The current value, 10, is outside"],
     );
     assert_has(&read(&folder.join("s.csv")), &["io_timeout,17,good,100,0,"]);
 }
@@ -195,7 +196,7 @@ fn several_files_give_a_window_whose_edges_the_gate_confirms() {
         );
     }
     // The file has the wait that goes with its own io_timeout.
-    assert!(width(all["files"][0]["points"][0]["wait"].is_null(), true));
+    assert_eq!(all["files"][0]["points"][0]["wait"].is_null(), !crate::support::is_wide());
 }
 
 #[test]
@@ -265,7 +266,7 @@ fn two_settings_give_a_heat_map_that_names_what_the_release_lacks() {
     let text = run(&folder, &format!("what-if {CLUSTER}/host-dies.toml {grid}"), 0);
     assert_has(
         &text,
-        &["2 of 4 pairs", "io_timeout 10 with watchdog 60 costs least", "3.8.5 works only with a watchdog"],
+        &["2 of 4 pairs", "io_timeout 10 with watchdog 60 gives the fastest", "3.8.5 works only with a watchdog"],
     );
     let all = json(&folder.join("s.json"));
     assert_eq!(standings(all["points"].as_array().unwrap()), ["good", "good", "bad", "bad"]);
@@ -295,7 +296,7 @@ fn an_interrupted_sweep_keeps_its_finished_points() {
     let arguments = ["what-if", &file, "--sweep", "outage=5s,900000s", "--seeds", "8", "-j1", "--json", &result];
     let output = interrupted_after(100, &arguments, "-INT");
     assert_eq!(output.status.code(), Some(3));
-    assert_has(&stdout(&output), &["Interrupted. outage 5s: no split brain", "1 of 2 choices were finished"]);
+    assert_has(&stdout(&output), &["Interrupted. outage 5s: no split brain", "1 of 2 choices finished"]);
     assert_eq!(standings(json(&folder.join("s.json"))["points"].as_array().unwrap()), ["good"]);
 }
 
@@ -312,7 +313,7 @@ fn a_limit_on_time_that_is_kept_after_the_duration_holds_everywhere() {
     assert!(points[0]["downtime_seconds_max"].as_f64() > Some(120.0));
     assert_has(
         &run(&folder, "what-if my.toml --set io_timeout=30 --seeds 2", 0),
-        &["The gate passes with the present"],
+        &["The gate passes with the current"],
     );
 }
 
@@ -322,7 +323,7 @@ fn a_headline_counts_its_runs_and_says_that_a_known_bug_remains() {
     let example = read(&root().join("examples/three-faults.toml"));
     std::fs::write(folder.join("my.toml"), example).unwrap();
     let text = unwrapped(&run(&folder, "what-if my.toml --sweep io_timeout=30 --seeds 3 --report s.html", 0));
-    assert_has(&text, &["no split brain, kill or reset in 3 runs, but a known bug remains", "only make them rarer"]);
+    assert_has(&text, &["no split brain, kill or reset (3 runs), but a known bug remains", "only make them rarer"]);
     assert!(!read(&folder.join("s.html")).contains("Runs with a split brain"), "an empty plot is drawn");
 }
 
@@ -335,4 +336,16 @@ fn the_axis_of_a_plot_fits_a_rare_harm() {
     let kills = points(&folder, "io_timeout=10 --seeds 50")[0]["kills"]["high"].as_f64().unwrap();
     let page = read(&folder.join("s.html"));
     assert!(kills < 0.3 && page.contains("<span>0 %</span>") && !page.contains("<span>100 %</span>"), "{kills}");
+}
+
+#[test]
+fn a_split_brain_in_a_gate_run_outranks_the_kills_of_the_sample() {
+    let file = "run = { profile = 'sanlock_3_8_5', duration = '10min' }\ncluster.hosts = 2
+        storage = [{ kind = 'nfs', hard = true, io = 'threads' }]\nvm = [{ name = 'db', lease = 'R1' }]
+        event = [{ at = '6min', host = 'A', do = 'cut', lasts = '80s..132s' }]";
+    let folder = with_file("sweep-gate-is-worse", file);
+    let point = &points(&folder, "io_timeout=11,12 --seeds 40")[0];
+    assert!(point["split_brains"]["value"] == 0.0 && point["bad_runs"] != 0, "{point}");
+    assert_has(point["again"].as_str().unwrap(), &["--property I-ONE"]);
+    assert_has(&read(&folder.join("s.html")), &["With 11, the gate failed", "Split brains occur with every value"]);
 }

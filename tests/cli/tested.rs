@@ -175,8 +175,8 @@ fn a_fault_that_tests_nothing_gets_a_warning_although_another_hits() {
     for (name, words) in [
         ("unused-storage", "cut (line 17) hit no VM"),
         ("outage-before-the-vm", "hit no VM"),
-        ("limit-is-used-up", "[limits] kept a fault from happening"),
-        ("late-report", "still lasted at the end"),
+        ("limit-is-used-up", "[limits] suppressed a fault"),
+        ("late-report", "was still in effect at the end"),
     ] {
         // There, the random fault happens in no run.
         let status = if name == "limit-is-used-up" { 3 } else { 0 };
@@ -185,7 +185,7 @@ fn a_fault_that_tests_nothing_gets_a_warning_although_another_hits() {
     }
     // With a fence agent that lies, this file has a split brain on its way.
     let honest = desk("late-restart", &sample("late-restart").replace("power_management = \"lies\"", ""));
-    assert!(run(&honest, "simulate my.toml --seeds 2", 0).contains("still lasted at the end"));
+    assert!(run(&honest, "simulate my.toml --seeds 2", 0).contains("was still in effect at the end"));
     let text = format!("{DB}[[event]]\nat = \"100s\"\ndo = \"cut\"\nlasts = \"5s\"\n[expect]\nnever = [\"kill\"]\n");
     let answer = run(&desk("whole", &text), "gate my.toml --quick", 0);
     assert!(!answer.contains("tested") && answer.contains("fewer than 1 in 13 further runs"), "{answer}");
@@ -222,7 +222,7 @@ fn forbidden_harm_hides_no_split_brain_in_any_form() {
     }
     assert!(read(&folder.join("p.html")).contains("<h1>Two copies of web"));
     assert!(run(&folder, "expect my.toml --seeds 2", 0).contains("Two copies of a VM"));
-    crate::accepted::edit(&folder, |text| text.replace("I-ONE = 0, ", "").replace("I-ONE = 1, ", ""));
+    crate::support::own_file::edit(&folder, |text| text.replace("I-ONE = 0, ", "").replace("I-ONE = 1, ", ""));
     let red = run(&folder, "gate my.toml --quick --seeds 6", 1);
     assert!(red.contains("Two copies of web") && !red.contains("vm1 was killed on"), "{red}");
 }

@@ -122,7 +122,7 @@ fn merge_claims_only_the_property_that_was_searched_for() {
     let here = &folder("merged-property");
     run(here, "simulate power-loss --seeds 4 --property I-EX --shard 1/1 --json part");
     let (_, said) = run(here, "merge part");
-    assert!(said.starts_with("The rule I-EX was not broken in 4 runs."), "{said}");
+    assert!(said.starts_with("I-EX was not violated in 4 runs."), "{said}");
 }
 
 #[test]

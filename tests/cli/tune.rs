@@ -38,7 +38,7 @@ fn the_answer_comes_first_and_fits_a_terminal() {
             &incident,
             &arguments,
             0,
-            "io_timeout 25 would have survived all that was seen (the longest outage lasted\n123 to",
+            "io_timeout 25 would have survived every observed outage (the longest outage\nlasted 123 to",
         );
     }
     let text =
@@ -54,14 +54,14 @@ fn the_answer_comes_first_and_fits_a_terminal() {
 fn what_cannot_answer_says_why() {
     let incident = root().join("tests/data/samples/incident");
     for status in ["node1.status", "node1.status-D", "node1.host_status", "node2.status.waiting"] {
-        check(&incident, &[status], 3, "Whether there were outages is not known: this shows one moment");
+        check(&incident, &[status], 3, "Whether there were outages is not known: this is a snapshot");
     }
     let folder = folder("tune-useless");
     for (name, bytes, found) in [
         ("empty.log", b"".to_vec(), "found an empty file"),
         ("other.toml", b"[cluster]\nhosts = 2\n".to_vec(), "found \"[cluster]\""),
         ("binary", [1, 0, 0, 0, 7, 0, 3, 2].repeat(9), "expected text, found binary data"),
-        ("averages", b"avg-cpu:  %user\n".to_vec(), "iostat tells averages"),
+        ("averages", b"avg-cpu:  %user\n".to_vec(), "iostat reports averages"),
         ("an\x1b[2Jother", b"hello\n".to_vec(), "leaselab: an"),
     ] {
         std::fs::write(folder.join(name), bytes).expect("it can be written");
@@ -78,14 +78,14 @@ fn standard_input_and_folders_are_read() {
     std::fs::write(folder.join("notes.txt"), "What was that?\n").expect("it can be written");
     let log = "Dec 23 09:26:21 node1 sanlock[1816]: 2019-12-23 09:26:21 2445 [1816]: s2 check_our_lease failed 80\n";
     std::fs::write(folder.join("messages"), log).expect("it can be written");
-    let text = check(&folder, &["."], 0, "Keep io_timeout 10, which these hosts have, for now");
+    let text = check(&folder, &["."], 0, "Keep io_timeout 10, the current value, for now");
     assert!(text.contains("notes.txt: read 0 of 1 lines; not understood: line 1 \"What was that?\""), "{text}");
     let input = std::fs::File::open(folder.join("messages")).expect("it is there");
     let mut command = Command::new(LEASELAB);
     let output = command.args(["tune", "-"]).stdin(input).output().expect("it runs");
     let piped = String::from_utf8_lossy(&output.stdout);
     assert!(
-        unwrapped(&piped).contains("23 Dec 2019 09:25:21 The storage of node1 was away for 80 s or more"),
+        unwrapped(&piped).contains("23 Dec 2019 09:25:21 The storage of node1 was down for 80 s or more"),
         "{piped}"
     );
 }
@@ -113,7 +113,7 @@ fn a_folder_of_logs_is_one_host() {
     ] {
         std::fs::write(folder.join(name), text).expect("it can be written");
     }
-    let text = check(&folder, &["."], 0, "io_timeout 25 would have survived all that was seen");
+    let text = check(&folder, &["."], 0, "io_timeout 25 would have survived every observed outage");
     assert!(text.contains("\ntune found 2 outages in 4.3 minutes of logs from 1 host:\n"), "{text}");
     assert!(text.contains("other files say nothing about storage"), "{text}");
 }
@@ -148,7 +148,10 @@ fn the_certainty_fits_the_evidence() {
     assert!(text.contains("outages. Set io_timeout to 25 seconds.") && page.contains("<b>Measured</b>"), "{text}");
     // A rate that the user accepts may need less than the outages seen, and the answer says so.
     let (_, text) = without_page(&format!("{LOGS} --observed 8760h --accept 3"));
-    assert!(text.contains("It does not survive all that was seen. For that: Consider io_timeout 25."), "{text}");
+    assert!(
+        text.contains("It does not survive every observed outage. To survive them all: Consider io_timeout 25."),
+        "{text}"
+    );
 }
 
 #[test]

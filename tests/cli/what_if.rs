@@ -72,7 +72,7 @@ fn the_page_has_a_chart_with_the_winner_and_no_rows_of_zeros() {
         "<div class=meter><i style='width:100.0%'>",
         "<p class='best'><span>io_timeout=25 <i class='badge '>best</i>",
         "<tr class='rec'><th scope=row>io_timeout=25",
-        "No run had a reset of a host or two owners of a lease.",
+        "No run had a host reset or two owners of a lease.",
     ] {
         assert!(page.contains(part), "{part}: {page}");
     }
@@ -100,7 +100,7 @@ fn each_kind_of_setting_has_its_effect_whatever_the_threads() {
     assert_eq!(queued, what_if(&folder, &format!("{command} --jobs 3")));
     let answer = |set: &str| what_if(&folder, &format!("vm-back-too-late --seeds 0..40 --set {set}"))["answer"].clone();
     assert_eq!(answer("watchdog=30,no_path_retry=12"), "watchdog=30,no_path_retry=12 has the shortest downtime");
-    assert_eq!(answer("TimeoutToResetVdsInSeconds=200"), "The present setting has the shortest downtime");
+    assert_eq!(answer("TimeoutToResetVdsInSeconds=200"), "The current setting has the shortest downtime");
 }
 
 #[test]

@@ -93,7 +93,7 @@ fn hard_files_get_the_right_verdict() {
         ("never-lost", 0, "web was never down"),
         ("repair-with-other-anchor", 0, "were not moved"),
         ("faults-of-idle-host", 0, "[faults.power-loss] hit no VM"),
-        ("lying-fence", 0, "never used the power management"),
+        ("lying-fence", 0, "never used the faulty power management"),
         ("pool-manager-killed", 0, "For the pool manager"),
         ("held-up-release", 0, "release is held up"),
         ("own-bound", 0, "GREEN"),

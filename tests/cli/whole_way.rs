@@ -120,7 +120,7 @@ fn a_late_write_to_the_lease_is_a_step_although_outages_come_before_it() {
     let shrunk = shrunk_summary(include_str!("../data/late-write-in-an-outage.toml"), 8);
     // With enough time, the shrinker finds a shorter run in which the hosts have other roles.
     assert!(
-        shrunk.contains("An old write of ") && shrunk.contains(" late, and overwrote the owner record"),
+        shrunk.contains("An old write by ") && shrunk.contains(" late, and overwrote the leader record"),
         "{shrunk}"
     );
 }

@@ -54,7 +54,7 @@ fn mistakes_change_nothing() {
     let content = || ["ids", "leases", "xleases"].map(|file| std::fs::read(here.join("d/dom_md").join(file)).unwrap());
     let before = content();
     for (arguments, status, words) in [
-        ("domain d --uuid other", 2, "new folder"),
+        ("domain d --uuid other", 2, "new directory"),
         ("domain twice --uuid pool --vm a --vm a", 2, "exists"),
         ("domain twice --uuid pool --vm a --format 3", 2, "version 4 or 5"),
         ("domain twice --uuid pool --block -Z 4096 -A 1M", 2, "512 bytes"),

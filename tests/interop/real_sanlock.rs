@@ -156,7 +156,7 @@ fn a_reproducer_runs_without_leaselab() {
     assert!(read(&here.join("out/daemons.log")).contains("commit self"));
     gate::with_mistake(here, "write");
     assert!(run("sh", here, "out/run.sh ./write", 0).contains("NOT REPRODUCED: script.txt:"));
-    says(here, "confirm daemon-crash --export out", 2, "expected a new or empty folder");
+    says(here, "confirm daemon-crash --export out", 2, "expected a new or empty directory");
 }
 
 /// Leaves out the conversations with a difference that `compare` knows.

@@ -38,15 +38,15 @@ fn a_withdrawn_vote_and_its_late_commit_are_told() {
             "Host B voted for itself as the owner of version 9",
             "Host B gave up, and erased its vote for itself",
             "Host A voted for itself as the owner of version 9",
-            "Host A was given lease R1",
+            "Host A acquired lease R1",
             "The record had said that host A owned version 9. Now it said that host B owned version 9",
             "Host B voted for itself as the owner of version 10",
-            "Host B was given lease R1",
+            "Host B acquired lease R1",
         ],
     );
     let (cells, lost) = row_of(&account, "gave up");
     assert_eq!((cells[2].as_str(), lost), ("no vote", vec!["for host B".to_owned()]));
-    let (cells, lost) = row_of(&account, "overwrote the owner record");
+    let (cells, lost) = row_of(&account, "overwrote the leader record");
     assert_eq!(
         (cells, lost),
         (["host B", "for host A", "no vote"].map(str::to_owned).to_vec(), vec!["host A".to_owned()])
@@ -59,7 +59,7 @@ fn a_late_write_that_erases_a_vote_is_told() {
         &account("slow-writes-in-the-ballot", Property::Agreement, 304),
         &[
             "Host A voted for itself as the owner of version 1",
-            "An old write of host A reached the disk 17 seconds late, and erased its vote for itself",
+            "An old write by host A reached the disk 17 seconds late, and erased host A's vote",
             "Host B voted for itself as the owner of version 1",
             "Version 1 of lease R1 had two winners: host A and host B",
         ],
@@ -71,10 +71,10 @@ fn a_late_write_that_feigns_a_release_is_told() {
     assert_steps(
         &account("slow-writes-in-the-ballot", Property::Exclusion, 177),
         &[
-            "Host B was given lease R1",
+            "Host B acquired lease R1",
             "The sector now said that host B had released the lease",
             "It had read that the owner had released the lease",
-            "Host A was given lease R1",
+            "Host A acquired lease R1",
         ],
     );
 }
@@ -83,16 +83,16 @@ fn a_late_write_that_feigns_a_release_is_told() {
 fn a_false_release_is_told_if_the_later_version_is_granted_first() {
     assert_steps(
         &account("three-contenders-late-writes", Property::Exclusion, 172),
-        &["An old write of host B reached the disk 13 seconds late", "Host A was given lease R2", "Host B was given"],
+        &["An old write by host B reached the disk 13 seconds late", "Host A acquired lease R2", "Host B acquired"],
     );
 }
 
 #[test]
 fn an_overlooked_vote_and_an_erased_mark_are_told() {
     let overlooked = account("num-hosts-set-back", Property::Exclusion, 0);
-    assert_steps(&overlooked, &["Host C voted for itself", "It did not follow the vote of host C for itself"]);
+    assert_steps(&overlooked, &["Host C voted for itself", "It did not adopt the vote of host C for itself"]);
     let erased = account("repeated-rename-erases-a-share", Property::Exclusion, 0);
-    assert_steps(&erased, &["in shared mode", "erased the mark by which host A shared the lease", "Host B was given"]);
+    assert_steps(&erased, &["in shared mode", "erased the mark by which host A shared the lease", "Host B acquired"]);
 }
 
 #[test]

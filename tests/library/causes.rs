@@ -164,8 +164,7 @@ fn a_bystander_is_not_blamed_if_two_weak_points_each_suffice() {
     let run = run_of(&scenario, ProfileName::Sanlock51, 1).expect("it has two owners");
     let (named, page) = page_of(&run);
     assert_eq!(named, None);
-    for part in ["each of 2 flaws alone", "frees its old leases at once", "takes a host id", "end every program there"]
-    {
+    for part in ["2 bugs each caused", "frees its old leases at once", "takes a host id", "end every program there"] {
         assert!(page.contains(part), "{part}");
     }
 }

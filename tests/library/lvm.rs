@@ -189,7 +189,7 @@ fn a_mistake_is_refused_with_its_cause() {
         ("volume_group = [{ lock_args = 'nowatchdog' }]", "notimeout beside nowatchdog"),
         ("volume_group = [{ lock_args = 'persist' }, {}]", "storage of its own"),
         ("volume_group = [{}, { global_lock = true }]", "\"vg0\" has the global lock"),
-        ("volume_group = [{}]; volume = [{ name = 'VGLK' }]", "a name of its own"),
+        ("volume_group = [{}]; volume = [{ name = 'VGLK' }]", "a unique name"),
         ("volume_group = [{}]; volume = [{ standby = ['D'] }]", "found \"D\""),
         ("volume_group = [{}]; volume = [{ active_within = '9s' }]; run.heal = true", "false beside active_within"),
         ("[faults.kill-lvmlockd]", "a [[volume_group]] in the file"),

@@ -68,13 +68,15 @@ fn a_violation_shrinks_and_stays_red() {
 
 #[test]
 fn names_that_differ_in_a_digit_are_two_invariants() {
-    // Without the first owner's release, the second is violated much sooner. The shrinker must not go there.
+    // Without C's reboot, which the first invariant does not need, the second is violated much sooner. The shrinker must not go there.
     let version = |view: &View<'_>| view.leader("R1").map_or(0, |it| it.version);
     let sim = Sim::new(IDLE)
         .invariant("rule 1", move |view| version(view) < 2)
         .invariant("rule 2", move |view| version(view) == 0 || view.is_up("C"));
     let error = sim.run(|cluster| {
         cluster.run_for(std::time::Duration::from_secs(60))?;
+        cluster.crash("C")?;
+        cluster.boot("C")?;
         cluster.acquire("A", "R1")?;
         cluster.release("A", "R1")?;
         cluster.acquire("B", "R1").map(drop)
@@ -101,7 +103,7 @@ fn a_violation_after_an_accepted_one_counts_and_is_recorded() {
     let gate = Gate::new(["examples/three-faults.toml"]).profile(ProfileName::Sanlock385).set("io_timeout=10");
     let report = gate.invariant("calm after a split", move |view| {
         has_split |= view.owners("R1").len() > 1;
-        !has_split
+        !has_split || view.owners("R1").len() > 1
     });
     let report = report.seeds(28..29).run().unwrap();
     assert_eq!(property(&report), Some("calm after a split"), "{report}");

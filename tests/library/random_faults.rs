@@ -99,10 +99,10 @@ fn the_steps_name_the_torn_write_and_no_bystander() {
         assert!(text.contains("was torn") && !before.any(|step| step.is_fault()), "seed {seed}: {text}");
         assert!(account.odd_ios.iter().any(|io| io.oddity() == Oddity::Torn));
         if seed == 85 {
-            assert!(text.contains("host A recorded the winner of version 11 was torn"), "{text}");
+            assert!(text.contains("Host A's commit write (version 11) was torn"), "{text}");
         }
         if seed == 8 {
-            assert!(text.contains("3:26  The write by which host B released version 11 was torn"), "{text}");
+            assert!(text.contains("3:26  Host B's release write (version 11) was torn"), "{text}");
             assert_eq!(text.matches("was torn").count(), 1, "{text}");
         }
     }

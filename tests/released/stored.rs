@@ -258,7 +258,7 @@ fn merged_parts_without_their_options_say_what_is_unknown() {
     let is_warned = || unwrapped(&call(merge, &own).out).contains("do not record --property");
     STORED.give(merge, &own);
     assert!(is_warned());
-    assert!(!call(&format!("{merge} --json merged.json"), &own).out.contains("No rule was broken"));
+    assert!(!call(&format!("{merge} --json merged.json"), &own).out.contains("No invariant was violated"));
     assert_eq!(json(&own.join("merged.json"))["options_unknown"], true);
     for part in 1..=2 {
         let done = call(&format!("simulate power-loss --seeds 0..16 -q --shard {part}/2 --json part{part}.json"), &own);

@@ -5,6 +5,7 @@
 
 mod depth;
 mod optional;
+pub(crate) mod own_file;
 
 #[allow(unused_imports)]
 pub(crate) use depth::{depth, is_deep, is_wide, sample, width};

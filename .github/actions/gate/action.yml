@@ -1,20 +1,20 @@
 name: leaselab gate
-description: Does each scenario end as its file expects, and is each bug of a kept trace still fixed? With annotations, a summary and pages.
+description: Checks that each scenario ends as expected, and that the bugs in stored traces stay fixed. Writes annotations, a summary and HTML reports.
 inputs:
   scenarios:
-    description: Scenario files or folders of your repository, or names of the catalogue, with blanks between them; the whole catalogue if empty
+    description: Scenario files or directories in your repository, or built-in scenario names, separated by spaces; the whole catalogue if empty
     default: ""
   traces:
-    description: Traces of fixed bugs or folders of them, with blanks between them; patterns such as traces/*.trace are expanded, and may match nothing. None of them may show its violation
+    description: Traces of fixed bugs or directories of them, separated by spaces; patterns such as traces/*.trace are expanded, and may match nothing. No trace may reproduce its violation
     default: ""
   set:
-    description: Other settings for the scenarios (io_timeout=15,no_path_retry=24)
+    description: Settings that override those of the scenarios (io_timeout=15,no_path_retry=24)
     default: ""
   sanlock:
     description: The path of a sanlock program to run in place of leaselab's engine
     default: ""
   baseline:
-    description: For a pull request, the path of the program before the change. That is a leaselab, or with `sanlock` a sanlock. Each run that differs fails the gate until it is accepted
+    description: For a pull request, the path of the leaselab binary from before the change (or the sanlock binary, if `sanlock` is set). Each run that differs fails the gate until it is accepted
     default: ""
   accepted:
     description: With a baseline, the file with the accepted differences. It may be missing
@@ -23,7 +23,7 @@ inputs:
     description: After the fixed minimum, try more seeds for this time (2m)
     default: ""
   artifact:
-    description: The name of the artifact with the pages. By default leaselab, or leaselab-JOB-INDEX in a matrix. A name that is taken gets a random ending
+    description: The name of the artifact with the HTML reports. By default leaselab, or leaselab-JOB-INDEX in a matrix. A name that is taken gets a random suffix
     default: ""
 runs:
   using: composite

@@ -39,7 +39,7 @@ const DEFINITIONS: [(&[&str], &str); 21] = [
     (&["classic lease", "classic leases"], "A classic lease is the usual kind, which needs only reads and writes."),
     (&["kill path", "kill paths"], "A kill path is a program that sanlock runs when a host has lost its leases."),
     (&["pool manager"], "The pool manager (SPM) is the one oVirt host that may create and change disks."),
-    (&["hardened"], "\"hardened\" is leaselab's model of a sanlock whose known flaws are fixed."),
+    (&["hardened"], "\"hardened\" is leaselab's model of a sanlock whose known bugs are fixed."),
 ];
 
 /// Returns a paragraph that defines the technical words in `text`, after an empty line. Leaves out the `subject`, which

@@ -264,24 +264,24 @@ pub fn of_kinds(formats: &[LeaseFormat]) -> Vec<String> {
     let mut paragraphs = Vec::new();
     if formats.iter().any(|format| !format.has_timeout()) {
         let flaws = explained(Leases::WithoutTimeout);
-        paragraphs.push(format!("{WITHOUT_TIMEOUT} sanlock 5.1.1 has a flaw there. {flaws}"));
+        paragraphs.push(format!("{WITHOUT_TIMEOUT} sanlock 5.1.1 has a known bug there. {flaws}"));
     }
     if formats.iter().any(|format| format.is_caw()) {
         let flaws = explained(Leases::Caw);
-        paragraphs.push(format!("With compare-and-write leases, sanlock 5.1.1 has flaws of its own. {flaws}"));
+        paragraphs.push(format!("With compare-and-write leases, sanlock 5.1.1 has bugs of its own. {flaws}"));
     }
     if formats.iter().any(|format| !format.is_caw()) {
         let names = of(Leases::Classic).filter(WeakPoint::gives_two_owners).map(|point| point.behaviour);
         paragraphs.push(format!(
-            "With classic leases, those without compare-and-write, further flaws can give a lease two owners. Most \
+            "With classic leases, those without compare-and-write, further bugs can give a lease two owners. Most \
              are in the vote on the disk that chooses the owner ({}).",
             names.collect::<Vec<_>>().join(", ")
         ));
     }
     paragraphs.push(
-        "A run shows a flaw only if it has the failure that provokes it. Other flaws are common to all kinds of \
-         lease; `leaselab explain NAME` describes each. To change the kind, leases must be formatted again, which is \
-         safe only while no host uses their lockspace. The kinds of sanlock 5 need that release on all hosts."
+        "A run shows a bug only if it has the failure that provokes it. Other bugs are common to all kinds of lease; \
+         `leaselab explain NAME` describes each. To change the kind, leases must be formatted again, which is safe \
+         only while no host uses their lockspace. The kinds of sanlock 5 need that release on all hosts."
             .to_owned(),
     );
     paragraphs

@@ -43,7 +43,7 @@ impl StuckReason {
             StuckReason::VolumeKept => {
                 ("volume-kept", "A healthy host keeps the volume active, because `commands` lacks \"deactivate\".")
             }
-            StuckReason::NoStandby => ("no-standby", "No host stands by for the volume."),
+            StuckReason::NoStandby => ("no-standby", "The volume has no standby host."),
             StuckReason::NoAdoption => (
                 "no-adoption",
                 "lvmlockd was killed, and the group lacks `adopt`. sanlock keeps the lockspace and the locks, and the \
@@ -66,17 +66,17 @@ impl StuckReason {
             ),
             StuckReason::WrongGeneration => (
                 "wrong-generation",
-                "The hosts that stand by have adopted a group that fences. LVM then refuses each activation there, \
-                 until an administrator stops the group and starts it again.",
+                "The standby hosts have adopted a group that fences. LVM then refuses each activation there, until an \
+                 administrator stops the group and starts it again.",
             ),
             StuckReason::LockspaceLost => (
                 "lockspace-lost",
-                "The hosts that stand by have lost their lockspace while a volume was active there. No watchdog resets \
-                 them and no kill command runs, so they cannot join again until an administrator deactivates it.",
+                "The standby hosts have lost their lockspace while a volume was active there. No watchdog resets them \
+                 and no kill command runs, so they cannot join again until an administrator deactivates it.",
             ),
             StuckReason::FencingFailed => (
                 "fencing-failed",
-                "The hosts that stand by have failed to fence the owner. lvmlockd tries that only once, unless an \
+                "The standby hosts have failed to fence the owner. lvmlockd tries that only once, unless an \
                  administrator forces the activation.",
             ),
         }

@@ -72,13 +72,13 @@ properties! {
         harm: "A lease exists to prevent exactly this: both could write to the disk that it guards.",
     }
     HostId = "I-HOSTID" {
-        title: "Two running daemons never own the same host id (a host's slot on the lease disk) at the same time, and each keeps to the reads and waits that ensure this.",
+        title: "Two running daemons never own the same host id (a host's slot on the lease disk) at the same time, and each performs the reads and waits that ensure this.",
         rank: 8, lasts: false, is_split_brain: false, short: "host id used twice",
         can: "Two hosts can use the same host id",
-        harm: "Hosts with one id cannot keep each other from a lease.",
+        harm: "Hosts that share an id cannot exclude each other from a lease.",
     }
     Deadline = "I-WD" {
-        title: "A host that stops renewing has stopped using its leases when others may take them: after 8 io_timeouts plus the watchdog's timeout.",
+        title: "A host that stops renewing stops using its leases before others may take them: after 8 io_timeouts plus the watchdog's timeout.",
         rank: 9, lasts: true, is_split_brain: false, short: "used too long",
         can: "A host can use its lease too long",
         harm: "From then on another host may take the lease.",
@@ -90,9 +90,9 @@ properties! {
         harm: "The ballot on disk must choose one owner for each version of a lease.",
     }
     Generations = "I-GEN" {
-        title: "A host gets a higher generation number at each join, so that others can tell it from its earlier runs.",
+        title: "Each join gives a host a higher generation, so that other hosts can distinguish it from its earlier instances.",
         rank: 12, lasts: false, is_split_brain: false, short: "generation reused",
-        can: "A host can be mistaken for its earlier run",
+        can: "A host can be mistaken for its earlier instance",
         harm: "Other hosts cannot tell which of its leases are still in use.",
     }
     Durable = "I-DUR" {
@@ -110,7 +110,7 @@ properties! {
     Zombie = "I-ZOMBIE" {
         title: "A daemon that has lost its host id acquires no more leases, and one that has left a lockspace writes nothing there.",
         rank: 13, lasts: false, is_split_brain: false, short: "goes on with lost leases",
-        can: "A host can go on with leases that it gave up",
+        can: "A host can keep acting on leases that it gave up",
         harm: "Its writes can disturb the next owner.",
     }
     Sector = "I-SECTOR" {
@@ -122,11 +122,11 @@ properties! {
     Life = "I-LIFE" {
         title: "A daemon reuses no buffer or sector while an I/O to it is in flight, and renews each host id in one loop only.",
         rank: 27, lasts: false, is_split_brain: false, short: "done twice at once",
-        can: "A host can do twice at once what may run only once",
-        harm: "The older one can overtake the newer one.",
+        can: "A host can overlap operations that must be sequential",
+        harm: "The older operation can overtake the newer one.",
     }
     Progress = "I-PROG" {
-        title: "After all faults are repaired, each request is answered and each lease is acquired again within a stated time.",
+        title: "After all faults are repaired, each request completes and each lease is acquired again within a stated time.",
         rank: 22, lasts: false, is_split_brain: false, short: "stays blocked",
         can: "A lease or a request can stay blocked",
         harm: "Programs that wait for it cannot work.",
@@ -135,19 +135,19 @@ properties! {
         title: "A host whose storage, clock and threads work is not reset, keeps its host id and kills no program.",
         rank: 21, lasts: false, is_split_brain: false, short: "healthy host harmed",
         can: "A healthy host can lose its leases",
-        harm: "Its programs lose their leases without need.",
+        harm: "Its programs lose their leases needlessly.",
     }
     Killing = "I-KILL" {
-        title: "A host that could not renew for 8 io_timeouts asks the programs with leases to end, kills them after a grace period, admits no new ones, and no longer feeds its watchdog.",
+        title: "A host that could not renew for 8 io_timeouts tells its lease holders to exit, kills them after a grace period, admits no new ones, and no longer feeds its watchdog.",
         rank: 14, lasts: false, is_split_brain: false, short: "programs ended wrongly",
-        can: "A host can fail to end its programs as it must",
-        harm: "Programs must get their time to end, and be gone before another host takes over.",
+        can: "A host can fail to stop its programs correctly",
+        harm: "Programs must get their grace period, and exit before another host takes over.",
     }
     Status = "I-STATUS" {
         title: "A daemon's report about other hosts agrees with the records that it read, and it calls no live host dead.",
         rank: 19, lasts: false, is_split_brain: false, short: "wrong host status",
-        can: "A host can report a wrong state of another",
-        harm: "Programs decide by this report whether to fence a host.",
+        can: "A host can misreport another host's state",
+        harm: "Programs use this report to decide whether to fence a host.",
     }
     Format = "I-FMT" {
         title: "Each sector that a host writes is a valid record for its place, with the right names, sizes and checksum.",
@@ -162,10 +162,10 @@ properties! {
         harm: "Programs such as LVM use this value to notice changes.",
     }
     Events = "I-EVT" {
-        title: "A message between hosts (an event, or a request for a lease) reaches the host and generation that it is for, and no other.",
+        title: "A message between hosts (an event, or a request for a lease) reaches its target host and generation, and no other.",
         rank: 26, lasts: false, is_split_brain: false, short: "message astray",
         can: "A message between hosts can go astray",
-        harm: "Hosts use such messages to ask for a lease or a reset.",
+        harm: "Hosts use such messages to request a lease or a reset.",
     }
     Index = "I-INDEX" {
         title: "A lease that was created stays in the index of leases until it is deleted, and no two leases get the same place on disk.",
@@ -174,10 +174,10 @@ properties! {
         harm: "A new lease can be created over one that is in use.",
     }
     Answers = "I-ANS" {
-        title: "A daemon's answers are true: success means held, joined or released, and a refusal names a reason that exists.",
+        title: "A daemon's replies are accurate: success means held, joined or released, and a refusal names a reason that applies.",
         rank: 20, lasts: false, is_split_brain: false, short: "wrong answer",
-        can: "sanlock can give a false answer",
-        harm: "Programs act on these answers.",
+        can: "sanlock can send a false reply",
+        harm: "Programs act on these replies.",
     }
     Pace = "I-PACE" {
         title: "A host renews every 2 io_timeouts, and joins, acquires and releases take no longer than their I/O and their prescribed waits.",
@@ -198,9 +198,9 @@ properties! {
         harm: "Its memory no longer matches its disk, which can destroy its file systems.",
     }
     Up = "I-UP" {
-        title: "No kill, reset or downtime happens that the scenario forbids, and a VM that lost its host runs again within the stated time, neither later nor earlier.",
+        title: "The scenario's limits on kills, resets and downtime hold, and a VM that lost its host runs again within the stated time, neither later nor earlier.",
         rank: 24, lasts: true, is_split_brain: false, short: "outage",
-        can: "An outage can break the limits that its scenario states",
+        can: "Downtime or other harm can violate the scenario's limits",
         harm: "The scenario does not allow that.",
     }
     Belief = "I-BELIEF" {
@@ -228,7 +228,7 @@ properties! {
         harm: "The volume then counts as intact, and contains parts of both.",
     }
     ActiveVolume = "I-LV" {
-        title: "No write reaches a logical volume after another host has activated it, unless both share it and it is no disk of a VM.",
+        title: "No write reaches a logical volume after another host has activated it, unless both share it and it is not a VM's disk.",
         rank: 1, lasts: false, is_split_brain: true, short: "two writers",
         can: "Two hosts can write to the same volume",
         harm: "This can destroy the data on the volume.",
@@ -242,7 +242,7 @@ properties! {
     Reactivation = "I-ACTIVE" {
         title: "A logical volume that no host can use is active again within the time that its scenario states, neither later nor earlier.",
         rank: 25, lasts: false, is_split_brain: false, short: "volume out of use",
-        can: "A volume can be out of use for another time than expected",
+        can: "A volume's downtime can be longer or shorter than expected",
         harm: "Its users wait longer than planned, or a lock has not protected it for as long as it should.",
     }
 }

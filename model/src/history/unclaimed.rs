@@ -13,6 +13,7 @@ use crate::lvm::WriteStage;
 use crate::setup::{Host, HostSet, ResourceIx, Setup};
 use lease_core::api::{EngineEvent, Place};
 
+/// Must include every event that changes a disk's contents without damaging them, or the cache goes stale.
 pub(super) const EVENTS: Kinds =
     Kinds::of(&[Kind::Landed, Kind::GuestLanded, Kind::VolumeWrite, Kind::Pool, Kind::Compares, Kind::Engine]);
 

@@ -40,15 +40,16 @@ pub fn check(scenario: &Scenario) -> Result<(), String> {
     let file = &scenario.file;
     if let Some((event, what)) = scenario.script.iter().find_map(|it| Some((it, unrepeatable_event(scenario, it)?))) {
         let line = event.line;
-        return Err(format!("{file}:{line}: expected an event that emulated hosts can repeat, found {what}"));
+        return Err(format!("{file}:{line}: expected an event that emulated hosts can reproduce, found {what}"));
     }
     if let Some((event, name)) = scenario.lvm.procedures.iter().find(|(_, name)| procedures::named(name).is_none()) {
         let (line, all) = (scenario.script[*event].line, procedures::ALL.map(|it| it.name).join(", "));
         return Err(format!("{file}:{line}: procedure: expected one of {all}, found \"{name}\""));
     }
     let found = unrepeatable_fault(scenario).or_else(|| unrepeatable_setting(scenario));
-    found
-        .map_or(Ok(()), |what| Err(format!("{file}: expected a scenario that emulated hosts can repeat, found {what}")))
+    found.map_or(Ok(()), |what| {
+        Err(format!("{file}: expected a scenario that emulated hosts can reproduce, found {what}"))
+    })
 }
 
 fn unrepeatable_event(scenario: &Scenario, event: &ScriptedEvent) -> Option<String> {

@@ -98,7 +98,7 @@ fn run_one(bench: &mut Bench<'_>, step: &'static str, demand: Demand) -> Result<
     });
     let wrong = match lacking {
         _ if !fits => format!("`{action}` gives {}, and should give {results}", outcome.result),
-        Some(text) => format!("the answer to `{action}` lacks {text}"),
+        Some(text) => format!("the reply to `{action}` lacks {text}"),
         None => return Ok(()),
     };
     bench.has_deviated = true;
@@ -237,7 +237,7 @@ fn finish(bench: &mut Bench<'_>, who: Who, waits: bool) -> Result<Outcome, Stop>
         !waits || ending.is_some() || returned.is_some()
     };
     if !bench.pass_until(bench.now + PATIENCE * SECOND, &is_over)? {
-        return Err(Stop::new(Flaw::NoAnswer, format!("there is no answer after {PATIENCE} s")));
+        return Err(Stop::new(Flaw::NoAnswer, format!("there is no reply after {PATIENCE} s")));
     }
     let Process { ending, returned, output, .. } = process(bench, who);
     // Nearly all functions return an `int`.

@@ -71,10 +71,10 @@ fn resolve_program(program: Program, path: &Path) -> Result<PathBuf, String> {
     let installed = Path::new("/usr/sbin").join(program.name());
     let file = if path.as_os_str() == program.name() && !path.is_file() { &installed } else { path };
     let found = match file.canonicalize().and_then(|file| Ok((file.metadata()?, file))) {
-        Ok((facts, _)) if facts.is_dir() => "a folder",
+        Ok((facts, _)) if facts.is_dir() => "a directory",
         Ok((facts, file)) if facts.is_file() && facts.permissions().mode() & 0o111 != 0 => return Ok(file),
         Ok(_) => "a file that is not executable",
-        Err(error) if error.kind() == std::io::ErrorKind::PermissionDenied => "a folder that may not be read",
+        Err(error) if error.kind() == std::io::ErrorKind::PermissionDenied => "a directory that may not be read",
         Err(_) => "no such file; install the package sanlock (apt install sanlock, dnf install sanlock)",
     };
     Err(format!("{}: expected the program {}, found {found}", path.display(), program.name()))

@@ -8,7 +8,7 @@ const HEIGHT = { use: 21, daemon: 13, watchdog: 19, io: 7 };
 // The colour of each kind of bar or mark, as a key of `color`, and its words. Only the bars of owners have the colours of hosts.
 const KIND = {
   read: ['faint', 'read'], write: ['ink', 'write'], late: ['bad', 'late write of a host or daemon that is gone'],
-  daemon: ['faint', 'sanlock runs'], stalled: ['violet', 'stands still'], overdue: ['amber', 'renewal overdue'],
+  daemon: ['faint', 'sanlock runs'], stalled: ['violet', 'stalled'], overdue: ['amber', 'renewal overdue'],
   expired: ['bad', 'host id lease expired'],
   renewed: ['good', 'renewed'], joined: ['violet', 'joined'], failed: ['bad', 'failed'], killing: ['bad', 'clients are killed'],
   left: ['muted', 'left'], signal: ['bad', 'signal'], down: ['ink', 'reset or power loss'],
@@ -65,7 +65,7 @@ function stepOf(run, action) {
 /** What a long run does not have in the page, and how to see it. */
 function leftOut({ gaps, steps, verdict }) {
   if (!gaps.length) return '';
-  const actions = gaps.reduce((sum, gap) => sum + gap[2], 0), text = ` The page leaves out ${actions} actions, where the timeline is grey.`;
+  const actions = gaps.reduce((sum, gap) => sum + gap[2], 0), text = ` The report omits ${actions} actions, where the timeline is grey.`;
   // A trace ends at its violation.
   const last = gaps.findLast(([, to]) => to <= (verdict.at ?? Infinity));
   return last ? `${text} This prints some of them: leaselab replay TRACE --from ${seconds(steps[last[0]][0])} --to ${seconds(last[1])}` : text;
@@ -339,7 +339,7 @@ function showHosts({ run, step }) {
     const next = search(statuses.length, index => statuses[index][0] > step), found = statuses[next - 1], before = statuses[next - 2];
     element('h3', run.groups[host], box).style.color = ['var(--one)', 'var(--two)'][data.coloured.indexOf(host)] ?? '';
     const pre = element('pre', undefined, box);
-    if (!found || !found[1].length) { pre.textContent = 'no daemon runs'; return; }
+    if (!found || !found[1].length) { pre.textContent = 'no daemon is running'; return; }
     const known = new Set(found[0] === step && before ? before[1] : found[1]);
     for (const line of found[1]) {
       if (known.has(line)) pre.append(run.lines[line] + '\n');
@@ -406,7 +406,7 @@ function showLegend() {
 
 function show() {
   const run = runs[0], { word, property, what } = run.verdict;
-  $('#verdict').textContent = word === 'violated' ? `${what}` : word === 'assertion' ? `The engine found itself in a state that cannot be: ${what}` : what;
+  $('#verdict').textContent = word === 'violated' ? `${what}` : word === 'assertion' ? `The engine reached an impossible state: ${what}` : what;
   $('#about').textContent = `${run.scenario} (${run.profile}), seed ${run.seed}, ${run.actions} actions up to ${clock(run.verdict.at ?? run.end)}, digest ${run.digest}.`
     + (property ? ` ${property[0]} is violated: "${property[1]}"` : '') + leftOut(run);
   $('#canvases').textContent = '';
@@ -491,7 +491,7 @@ function work() {
       postMessage(answer.startsWith('!') ? { error: answer.slice(1) } : { run: JSON.parse(answer) });
     } catch (error) {
       wasm = null;
-      postMessage({ error: `The page's simulator stopped: ${error}` });
+      postMessage({ error: `The report's simulator stopped: ${error}` });
     }
   };
 }
@@ -509,7 +509,7 @@ function showAgain() {
   seed.min = 0;
   seed.value = run.seed;
   seed.title = 'Seed';
-  const start = element('button', 'run', row), bound = element('button', 'from when on was it bound to happen?', row), told = element('output', undefined, row);
+  const start = element('button', 'run', row), bound = element('button', 'when did it become inevitable?', row), told = element('output', undefined, row);
   worker = new Worker(URL.createObjectURL(new Blob([`(${work})()`])));
   worker.postMessage({ packed: engine });
   const request_ = more => worker.postMessage({ text: text.value, hardened: profile.value === 'hardened' ? 1 : 0, seed: seed.value, ...more });
@@ -533,7 +533,7 @@ function showAgain() {
       likelihood.push([runs[0].steps[stepOf(runs[0], Math.floor((runs[0].actions - 1) * part / parts))][0], answer.share]);
       request();
       if (part < parts) request_({ part: [part + 1, parts] });
-      else told.value = 'How many of 20 runs go wrong if chance decides anew from there on. A hint, not a proof.';
+      else told.value = 'How many of 20 runs fail when reseeded from each point. A hint, not a proof.';
     }
   };
 }

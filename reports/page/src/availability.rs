@@ -17,11 +17,10 @@ pub fn plot(things: &str, note: &str, curves: &[(&str, Availability)]) -> Html {
     let window = Window { from: -0.08 * last.max(30.0), to: 1.12 * last.max(30.0) };
     let lanes = curves.iter().map(|(settings, curve)| lane(settings, curve, window));
     html!(
-        "<figure><figcaption><h2>The share of the {} that can work</h2><p class=key>Seconds after the first went down. \
-         Each lane reaches from 0 to 100 %. {}</p></figcaption>{}<p class='key below'>\
-         <span><i class='sw first'></i>can work</span> \
-         <span><i class='sw second'></i>can work, but this setting kills some</span> \
-         <span><i class='sw gone'></i>down, or waiting for the storage</span></p></figure>\n",
+        "<figure><figcaption><h2>Availability of the {}</h2><p class=key>Times are seconds since the first one went \
+         down. Each lane ranges from 0 to 100 %. {}</p></figcaption>{}<p class='key below'><span><i class='sw first'>\
+         </i>can work</span> <span><i class='sw second'></i>can work, but this setting kills some</span> <span><i \
+         class='sw gone'></i>down, or waiting for the storage</span></p></figure>\n",
         things,
         note,
         window.frame("above", 0.0, |at| format!("{at} s"), lanes.collect())

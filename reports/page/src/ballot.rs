@@ -6,9 +6,9 @@ use text::html;
 use text::html::{Html, section};
 
 /// What a reader must know of Disk Paxos to follow the picture. A page goes to people who have not read the manual.
-const HOW_IT_WORKS: &str = "The hosts choose each new owner of a lease by a ballot on the shared disk (Disk Paxos), \
-    and count the owners as version 1, 2, 3 and so on. Each host writes its vote into a sector of its own. If it finds \
-    a vote for the same version, it must vote alike. It then writes the winner into the lease's owner record.";
+const HOW_IT_WORKS: &str = "A ballot on the shared disk (Disk Paxos) elects each new owner of a lease and increments \
+    the lease version. Each host writes its vote into its own sector. If it finds a vote for the same version, it \
+    must adopt that vote. It then writes the winner into the lease's leader record.";
 
 /// Returns the paragraph that says what has gone wrong in a ballot, and how one works.
 pub(crate) fn paragraph(picture: &BallotPicture) -> String {
@@ -28,7 +28,7 @@ pub(crate) fn picture(account: &Account, picture: &BallotPicture) -> Html {
     }
     let has_late_write = picture.rows.iter().flat_map(|row| &row.cells).any(|cell| cell.awaits_write);
     let late = if has_late_write {
-        html!("<span><i class='sw waits'></i>a slow write is on its way</span>")
+        html!("<span><i class='sw waits'></i>a slow write is in flight</span>")
     } else {
         Html::default()
     };
@@ -39,7 +39,7 @@ pub(crate) fn picture(account: &Account, picture: &BallotPicture) -> Html {
         rows.into_iter().collect::<Html>(),
         late
     );
-    section(&format!("How the ballot for {} went wrong", picture.lease), content)
+    section(&format!("How the ballot for {} failed", picture.lease), content)
 }
 
 fn cell(account: &Account, cell: &PictureCell) -> Html {

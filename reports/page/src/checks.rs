@@ -113,10 +113,10 @@ impl ChecksPage<'_> {
         let version = real.and_then(|check| check.sanlock.as_deref()?.split(' ').next());
         let body = html!(
             "<div class=two>{}{}</div>\n{}<div class=two>{}{}</div>\n{}{}{}",
-            section("What went wrong", self.wrong_list(&wrong, title_of)),
-            section("The worst, step by step", worst.unwrap_or_default()),
+            section("What failed", self.wrong_list(&wrong, title_of)),
+            section("The worst failure, step by step", worst.unwrap_or_default()),
             section("Also worth knowing", remarks),
-            section("Results in all", self.totals_table()),
+            section("Total results", self.totals_table()),
             section("See it yourself", self.commands(&wrong, command_of)),
             more.clone(),
             self.all_checks_section(&wrong),
@@ -141,7 +141,10 @@ impl ChecksPage<'_> {
         }
         if let Some(worst) = wrong.first() {
             let (scenario, engine) = (shown(&worst.scenario), worst.engine());
-            lead.push(format!("The worst is in the scenario \"{scenario}\", with {engine}: {}.", title_of(worst)));
+            lead.push(format!(
+                "The worst result is in the scenario \"{scenario}\", with {engine}: {}.",
+                title_of(worst)
+            ));
         }
         lead.extend(reports::harm::lines(self.harm, self.judged));
         lead.extend(outcome::never_happened_in_each(self.judged));
@@ -215,7 +218,7 @@ impl ChecksPage<'_> {
             let label = format!("{} ({}), {}", shown(&check.scenario), check.engine(), outcome::short(check));
             Some(labelled(&label, &command_of(check)?))
         });
-        single.chain([labelled("Repeat everything", self.again)]).collect()
+        single.chain([labelled("Rerun everything", self.again)]).collect()
     }
 
     /// Returns the list that describes the worst of the `wrong` checks, and the first answer of the engine that differs
@@ -241,7 +244,7 @@ impl ChecksPage<'_> {
             )
         });
         let answers = self.other_answers.first().map(|first| {
-            let note = format!("Differences in all: {}.", self.other_answers.len());
+            let note = format!("Total differences: {}.", self.other_answers.len());
             // With no wrong check, the headline of a red gate speaks of a differing answer.
             item(Severity::Bad, html!("{}", outcome::headline_of_red_gate(0, 0)), first, &note)
         });
@@ -281,13 +284,13 @@ impl ChecksPage<'_> {
         let has_known =
             self.judged.iter().any(|check| check.standing == Expectation::Expected && check.property.is_some());
         let note = html!(
-            "<p class=small>Some scenarios are known to break a rule: by a known flaw of sanlock, or by more damage \
-             than any lease survives.</p>"
+            "<p class=small>Some scenarios are known to violate an invariant, through a known bug in sanlock or \
+             through faults that no lease can survive.</p>"
         );
         html!(
             "{}{}",
             if has_known { note } else { Html::default() },
-            table("sum", &["Simulated", "No rule broken", "Known problem", "Not as expected"], rows)
+            table("sum", &["Simulated", "No violation", "Known problem", "Not as expected"], rows)
         )
     }
 
@@ -339,22 +342,22 @@ impl ChecksPage<'_> {
 /// Explains the words with which [`outcome::short`] names the result of a check.
 fn meaning(judged: &CheckResult) -> String {
     let broken = match judged.property.as_deref().and_then(Property::from_id) {
-        Some(property) => format!("{} (rule {property}).", rule(property).can),
+        Some(property) => format!("{} (invariant {property}).", rule(property).can),
         None => format!("{}.", outcome::headline_of_assertion(judged)),
     };
     match (judged.verdict, judged.standing) {
         (CampaignVerdict::Violated, Expectation::Expected) => format!("{broken} The scenario expects this."),
         (CampaignVerdict::Violated, _) => format!("{broken} The scenario does not expect this."),
         (CampaignVerdict::NotExercised, _) => "A fault or an event of the scenario never happened.".to_owned(),
-        (CampaignVerdict::Holds, Expectation::Expected) => "No run or state that was tried broke a rule.".to_owned(),
+        (CampaignVerdict::Holds, Expectation::Expected) => "No run or explored state violated an invariant.".to_owned(),
         (CampaignVerdict::Undecided, Expectation::Expected) => {
             "The runs or the model checking ended too early to decide.".to_owned()
         }
         _ if judged.expected == CampaignVerdict::Violated => {
-            "The scenario expects a violation, which did not show.".to_owned()
+            "The scenario expects a violation, but it was not found.".to_owned()
         }
         (CampaignVerdict::Holds, _) => {
-            "No rule was broken, but model checking did not end as the scenario states.".to_owned()
+            "No invariant was violated, but model checking did not end as the scenario expects.".to_owned()
         }
         (CampaignVerdict::Undecided, _) => "The runs or the model checking ended too early to decide.".to_owned(),
     }

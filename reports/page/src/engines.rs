@@ -8,7 +8,7 @@ use text::html::Html;
 
 /// What a page says if it names the hardened engine.
 pub(crate) const HARDENED: &str =
-    "The repaired sanlock (hardened) exists only within leaselab. It is no daemon that you can install.";
+    "The hardened sanlock exists only within leaselab. It is not a daemon that you can install.";
 
 /// Names what has managed the leases in a run, within a sentence.
 pub(crate) fn name(case: &Case<'_>) -> String {
@@ -34,20 +34,20 @@ pub(crate) fn section(real: Option<&str>, profiles: &[ProfileName]) -> Html {
     let releases = releases.into_iter().map(|profile| {
         let sanlock = match real {
             Some(version) => html!(
-                "On this page, the real program: sanlock {} ran unmodified on each host with this profile. Time, disks \
-                 and watchdog devices were simulated.",
+                "This report used the real program: sanlock {} ran unmodified on each host with this profile. Time, \
+                 disks and watchdog devices were simulated.",
                 version
             ),
             None => html!(
-                "leaselab&rsquo;s reimplementation of sanlock {}, with its weak points. No real sanlock ran for this \
-                 page. <code>leaselab confirm</code> tries a finding with an installed sanlock.",
+                "leaselab&rsquo;s reimplementation of sanlock {}, with its known bugs. No real sanlock ran for this \
+                 report. <code>leaselab confirm</code> tests a finding against an installed sanlock.",
                 profile.release().unwrap_or_default()
             ),
         };
         html!("<dt>{}</dt> <dd>{}</dd>\n", *profile, sanlock)
     });
     let hardened = profiles.iter().find(|profile| **profile == ProfileName::Hardened).map(|profile| {
-        html!("<dt>{}</dt> <dd>The protocol of sanlock with all known weak points fixed. {}</dd>", *profile, HARDENED)
+        html!("<dt>{}</dt> <dd>The sanlock protocol with all known bugs fixed. {}</dd>", *profile, HARDENED)
     });
     let terms = html!("<dl class=terms>{}</dl>", releases.chain(hardened).collect::<Html>());
     html::section("What was simulated", terms)

@@ -80,10 +80,10 @@ impl Explorer<'_> {
                 version
             ),
             (None, None) => html!(
-                "<p>This page cannot edit the scenario or run it again: the leaselab that wrote it lacked the file \
-                 <code>leaselab-engine.b64</code>, the page&rsquo;s simulator (WebAssembly). The packages of leaselab \
-                 contain it. After <code>cargo install</code>, run this in a clone of leaselab, and write the page \
-                 again:</p>{}",
+                "<p>This report cannot edit or rerun the scenario: the leaselab that wrote it lacked the file \
+                 <code>leaselab-engine.b64</code>, the report&rsquo;s simulator (WebAssembly). The packages of \
+                 leaselab contain it. After <code>cargo install</code>, run this in a clone of leaselab, and \
+                 regenerate the report:</p>{}",
                 command("reports/page/engine/build.sh --install")
             ),
         };

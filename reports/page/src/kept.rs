@@ -19,9 +19,9 @@ fn has_trace(head: &Trace) -> bool {
 /// Tells the reader how to use the page in place of the files that its command names.
 pub(crate) fn hint(head: &Trace) -> Html {
     let real = if head.scenario.external.is_some() { " --sanlock PATH" } else { "" };
-    let replay = has_trace(head).then(|| html!("<code>leaselab replay PAGE{}</code> repeats the run, and ", real));
+    let replay = has_trace(head).then(|| html!("<code>leaselab replay REPORT{}</code> reproduces the run, and ", real));
     html!(
-        "<p class=small>If you have only this page: {}<code>leaselab scenario show PAGE</code> prints its \
+        "<p class=small>If you have only this report: {}<code>leaselab scenario show REPORT</code> prints its \
          scenario.</p>",
         replay.unwrap_or_default()
     )

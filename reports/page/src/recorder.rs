@@ -180,7 +180,7 @@ impl<'a> Recorder<'a> {
             (-1, _) => format!("{intended} (edited directly)"),
             _ if is_misdirected => format!("overwritten by a misdirected write{late}: {intended}"),
             (_, true) => format!("{intended}{late}"),
-            (_, false) => format!("damaged{late}; to be written was: {intended}"),
+            (_, false) => format!("damaged{late}; intended contents: {intended}"),
         };
         self.writes.push((self.current_step(), record, content.host, text));
     }

@@ -66,7 +66,7 @@ pub struct Recording {
 }
 
 /// Takes the place of an all-clear for a trace that is [`Replay::Impossible`].
-pub(crate) const NOT_JUDGED: &str = "The violation that the trace states was not judged.";
+pub(crate) const NOT_JUDGED: &str = "The violation recorded in the trace was not checked.";
 
 /// The verdict about a run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
@@ -86,7 +86,7 @@ impl VerdictText {
     fn new(verdict: &Verdict, clock: Clock) -> VerdictText {
         match verdict {
             Verdict::Holds => {
-                VerdictText { word: "holds", property: None, what: "Every rule held.".to_owned(), at: None }
+                VerdictText { word: "holds", property: None, what: "Every invariant held.".to_owned(), at: None }
             }
             Verdict::Violated(violation) => VerdictText {
                 word: "violated",

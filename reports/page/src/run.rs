@@ -23,16 +23,16 @@ const EVENTS_MAX: usize = 60;
 const LVM_TERMS: [(&str, &str); 4] = [
     (
         "lock",
-        "A host activates a volume only with its lock, which lvmlockd gets from sanlock. From then on the volume is \
-         writable until it is deactivated, even if the lock is lost or a daemon dies.",
+        "A host activates a volume only while holding its lock, which lvmlockd acquires from sanlock. From then on \
+         the volume is writable until it is deactivated, even if the lock is lost or a daemon dies.",
     ),
     (
         "watchdog",
-        "A device that resets a host before its locks expire, unless sanlock renews them. The daemon wdmd serves it.",
+        "A device that resets a host before its locks expire, unless sanlock renews them. The daemon wdmd pings it.",
     ),
     (
         "kill command",
-        "A program that makes the volumes of a host unwritable when its storage is lost, in place of a reset.",
+        "A program that makes the volumes of a host unwritable when its storage is lost, so that no reset is needed.",
     ),
     (
         "key",
@@ -129,11 +129,11 @@ impl RunPage<'_> {
             None => format!("{kind} of {engine}"),
         };
         let clock = match self.account.clock {
-            Clock::Run => "Times are minutes:seconds from its start",
+            Clock::Run => "Times are minutes:seconds since the run began",
             Clock::Logs(_) if self.account.facts.iter().any(|fact| fact.logged.is_some()) => {
-                "Times without a file and line are replayed"
+                "Times without a file and line come from the replay"
             }
-            Clock::Logs(_) => "Times are replayed, and can differ from the logs",
+            Clock::Logs(_) => "Times come from the replay, and can differ from the logs",
         };
         let (status, headline) = (finding.kind, finding.headline.as_str());
         let body = body.into_iter().collect();
@@ -227,7 +227,7 @@ impl RunPage<'_> {
             .filter_map(|line| Some(row(clock.moment(line.time)?, "", html!("{}", line.what), &line.place)));
         let mut rows = logged.chain(facts).collect::<Vec<_>>();
         rows.sort_by_key(|(at, _)| *at);
-        let more = if left_out > 0 { format!("Events that are left out: {left_out}.") } else { String::new() };
+        let more = if left_out > 0 { format!("Events omitted: {left_out}.") } else { String::new() };
         html!(
             "<section class=long><div class=events><div><h2>The run in full</h2>\n\
              <ol class='story src'>{}</ol><p class=small>{}</p></div>\n\
@@ -245,13 +245,13 @@ impl RunPage<'_> {
     fn certainty_section(&self) -> Html {
         let Some(count) = self.remedies.two_owners else { return Html::default() };
         let counted = match count.runs {
-            0 => html!("The scenario is too large to count replays for this page."),
+            0 => html!("The scenario is too large to count replays for this report."),
             _ => html!("A lease had two owners in {} replays.", count_markup(count)),
         };
         let text = html!(
-            "<p>A line with a file and a number is from the logs. All others are replayed: the simulator chose what \
-             the logs leave open, such as the second of the failure, so their times can differ from the real ones. \
-             {}</p>",
+            "<p>Steps that cite a file and line come from the logs. The others come from the replay: the simulator \
+             chose what the logs leave open, such as the second of the failure, so their times can differ from the \
+             real ones. {}</p>",
             counted
         );
         section("How sure is this?", text)
@@ -276,10 +276,9 @@ impl RunPage<'_> {
         });
         let evidence = reports::confirmed::details(self.head).map(|text| html!("<p>{}</p>", text));
         let content = html!(
-            "{}{}<details class=noprint><summary>The scenario, to change and run \
-             again</summary><pre>{}</pre></details>\n\
-             <details><summary>For engineers: the rule, the deadlines, and what the daemons did</summary>{}</details>\n\
-             {}",
+            "{}{}<details class=noprint><summary>The scenario, to change and run again</summary><pre>{}</pre>\
+             </details>\n<details><summary>For engineers: the invariant, the deadlines, and what the daemons \
+             did</summary>{}</details>\n{}",
             html!("{}{}", command(self.again), crate::kept::hint(self.head)),
             confirmation.unwrap_or_default(),
             source,
@@ -295,7 +294,7 @@ impl RunPage<'_> {
         let Trace { profile, seed, actions, digest, .. } = self.head;
         let rule = match &self.account.verdict {
             Verdict::Violated(violation) => html!(
-                "<h3>The rule</h3><p>The rule is {}: {}</p><p>It was violated at {}: {}.</p>",
+                "<h3>The invariant</h3><p>The invariant is {}: {}</p><p>It was violated at {}: {}.</p>",
                 violation.property,
                 violation.property.title(),
                 self.account.clock.exact_time(violation.at),
@@ -303,13 +302,17 @@ impl RunPage<'_> {
             ),
             Verdict::Asserted { what, .. } => html!("<h3>The failed assertion</h3><p>{}</p>", what),
             Verdict::Holds if self.head.way_of_replay() == scenarios::Replay::Impossible => {
-                html!("<h3>The rules</h3><p>{}</p>", crate::recording::NOT_JUDGED)
+                html!("<h3>The invariants</h3><p>{}</p>", crate::recording::NOT_JUDGED)
             }
             Verdict::Holds => match self.head.wanted {
                 Some(only) => {
-                    html!("<h3>The rules</h3><p>The rule {} was not violated. Other rules were ignored.</p>", only)
+                    html!(
+                        "<h3>The invariants</h3><p>The invariant {} was not violated. Other invariants were \
+                        ignored.</p>",
+                        only
+                    )
                 }
-                None => html!("<h3>The rules</h3><p>No rule was violated.</p>"),
+                None => html!("<h3>The invariants</h3><p>No invariant was violated.</p>"),
             },
         };
         let summary = self.explorer.recordings.first().map(|recording| {

@@ -78,10 +78,11 @@ pub(crate) fn hosts_table(setup: &Setup, concerned: &[Host]) -> Html {
     let titles = ["Host", "Host id", "io_timeout", "Watchdog", "Renews every", "Gives up after", "Must be dead after"];
     let more = match setup.hosts.len().saturating_sub(LISTED_MAX) {
         0 => String::new(),
-        more => format!(" Hosts that are left out: {more}."),
+        more => format!(" Hosts omitted: {more}."),
     };
     html!(
-        "{}<p class=small>The deadlines count from the last renewal of the host, by its own settings.{}</p>",
+        "{}<p class=small>Each host&rsquo;s deadlines follow from its own settings, and count from its last \
+         renewal.{}</p>",
         table("hosts", &titles, rows),
         more
     )

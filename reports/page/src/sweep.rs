@@ -20,7 +20,7 @@ pub fn page(sweep: &Sweep, again: &str) -> String {
         ),
         section("Confirm a good value", sweep.gates.iter().map(|gate| command(gate)).collect()),
         section("See a bad run", sweep.commands(true).into_iter().map(command).collect()),
-        section("Repeat the sweep", command(again)),
+        section("Rerun the sweep", command(again)),
     ];
     let is_settled = sweep.recommended().is_some() && !sweep.files.iter().any(|file| file.has_split_brains);
     Document {

@@ -13,11 +13,11 @@ pub(crate) fn signal_name(signal: Signal) -> &'static str {
 
 pub(crate) fn stall_label(part: Part) -> String {
     match part {
-        Part::Host => "the host stands still".to_owned(),
-        Part::Daemon => "sanlock stands still".to_owned(),
-        Part::Wdmd => "wdmd stands still".to_owned(),
-        Part::Process(process) => format!("process {} stands still", process.0),
-        Part::Task(task) => format!("{task:?} stands still"),
+        Part::Host => "the host is stalled".to_owned(),
+        Part::Daemon => "sanlock is stalled".to_owned(),
+        Part::Wdmd => "wdmd is stalled".to_owned(),
+        Part::Process(process) => format!("process {} is stalled", process.0),
+        Part::Task(task) => format!("{task:?} is stalled"),
     }
 }
 

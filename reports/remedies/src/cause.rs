@@ -81,8 +81,8 @@ pub(crate) fn listed(points: &[WeakPoint]) -> String {
 pub(crate) fn of(points: &[WeakPoint], case: &Case<'_>, hosts: &[Host]) -> Cause {
     let point = points[0];
     let mut text = match points.len() {
-        1 => format!("The software has a flaw: {}.", point.sentence_about("sanlock")),
-        flaws => format!("The software has {flaws} flaws, and this failure needs each of them: {}", listed(points)),
+        1 => format!("This is a known bug: {}.", point.sentence_about("sanlock")),
+        flaws => format!("This failure needs {flaws} known bugs together: {}", listed(points)),
     };
     if let Some(setting) = blamed(point) {
         text += &format!(" In this run, {}.", setting.values(&case.setup, hosts));
@@ -90,18 +90,18 @@ pub(crate) fn of(points: &[WeakPoint], case: &Case<'_>, hosts: &[Host]) -> Cause
             text += " leaselab chooses such a name if the scenario sets none.";
         }
     }
-    let of_which = if points.len() > 1 { "About the first flaw: " } else { "" };
+    let of_which = if points.len() > 1 { "About the first bug: " } else { "" };
     Cause { text, evidence: of_which.to_owned() + &evidence(point), culprit: Culprit::WeakPoint(point.behaviour) }
 }
 
 /// Says whether the real sanlock was seen to have a weak point.
 fn evidence(point: WeakPoint) -> String {
-    const HOW_TO_TRY: &str = "`leaselab confirm` tries this run with the real sanlock.";
-    let seen = format!("In an earlier test, the real sanlock {} made this mistake, too", point.release());
+    const HOW_TO_TRY: &str = "`leaselab confirm` tests this run against the real sanlock.";
+    let seen = format!("In an earlier test, the real sanlock {} showed this bug, too", point.release());
     match point.shown() {
-        Shown::Never => format!("No earlier test has shown this flaw in the real programs. {HOW_TO_TRY}"),
+        Shown::Never => format!("No earlier test has reproduced this bug in the real programs. {HOW_TO_TRY}"),
         Shown::TwoOwners => format!("{seen}, and a lease had two owners."),
-        _ => format!("{seen}. That test did not go as far as two owners. {HOW_TO_TRY}"),
+        _ => format!("{seen}. That test stopped short of a split brain. {HOW_TO_TRY}"),
     }
 }
 

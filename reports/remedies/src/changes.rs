@@ -12,8 +12,9 @@ use model::history::Property;
 use reports::account::Account;
 use reports::tested::timeouts_of_early_takeover;
 use scenarios::cause::{Changed, is_about_availability};
-use scenarios::{Experiment, HostPlan, Scenario, Settings, Trace};
-use tune::hazard::Hazard;
+use scenarios::{Experiment, HostPlan, ProfileName, Scenario, Settings, Trace, profile_of_host};
+use tune::hazard::{Hazard, is_open_after_upgrade};
+use tune::scripted::setting;
 
 /// A run's scenario with another setting.
 #[derive(Clone)]
@@ -89,18 +90,19 @@ impl Proposal {
         let (mut settings, mut text) = (settings.parse::<Settings>().ok()?, order.clone());
         let mut experiment = applied(&settings)?;
         let sets_timeout = matches!(key, Key::IoTimeout | Key::Watchdog);
+        let frees_sooner = frees_leases_sooner(experiment.scenario(), &head.scenario);
         if let Some(wait) = waits::Wait::fitting(experiment.scenario()).filter(|wait| {
-            // Only a lease makes a long wait harmful.
-            sets_timeout && wait.is_finite || *key == Key::Lease && wait.was_longer
+            // Only a lease makes a long wait harmful, and a lease that expires sooner makes it more so.
+            sets_timeout && (wait.is_finite || frees_sooner) || *key == Key::Lease && wait.was_longer
         }) {
             settings = settings.and(&wait.settings.parse().ok()?);
             experiment = applied(&settings)?;
-            text += &format!(" With it, set {}.", wait.words);
+            text += &format!(" Also set {}.", wait.words);
         }
         let scenario = experiment.scenario();
-        let timeouts = tune::scripted::setting(scenario);
+        let timeouts = setting(scenario);
         if (sets_timeout || *key == Key::Lease)
-            && head.profile == scenarios::ProfileName::Sanlock51
+            && scenario.hosts.iter().any(|host| profile_of_host(host, head.profile) == ProfileName::Sanlock51)
             && (scenario.lvm.is_empty() || 3.0 * timeouts.io_timeout >= timeouts.watchdog)
         {
             text += " With sanlock 5.1.1, use no lease on a host that has just joined until `sanlock client host_status` \
@@ -120,13 +122,23 @@ impl Proposal {
 fn is_safe(changed: &Scenario, head: &Trace, key: Key) -> bool {
     let sets_timeout = matches!(key, Key::IoTimeout | Key::Watchdog);
     let before = Hazard::all_of(&head.scenario, head.profile);
+    let affects_wait = matches!(key, Key::FailsAfter | Key::Lease) || frees_leases_sooner(changed, &head.scenario);
     let counts = |hazard: &Hazard| match hazard {
-        Hazard::LongWait | Hazard::LateWrite if matches!(key, Key::FailsAfter | Key::Lease) => true,
+        Hazard::LongWait | Hazard::LateWrite if affects_wait => true,
         _ => !before.contains(hazard),
     };
     let allows_early_takeover = |scenario| timeouts_of_early_takeover(scenario, head.profile).is_some();
     let is_open = allows_early_takeover(changed) && (sets_timeout || !allows_early_takeover(&head.scenario));
-    !is_open && !Hazard::all_of(changed, head.profile).iter().any(counts)
+    let is_unsafe_upgrade = key == Key::Watchdog
+        && head.profile.is_sanlock()
+        && setting(changed).watchdog as u64 != timeouts::WATCHDOG
+        && is_open_after_upgrade(changed);
+    !is_open && !is_unsafe_upgrade && !Hazard::all_of(changed, head.profile).iter().any(counts)
+}
+
+fn frees_leases_sooner(changed: &Scenario, original: &Scenario) -> bool {
+    let (new, old) = (setting(changed), setting(original));
+    new.io_timeout < old.io_timeout || new.watchdog < old.watchdog
 }
 
 struct Proposals<'a> {

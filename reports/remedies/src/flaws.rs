@@ -16,7 +16,7 @@ pub(super) fn remedies(blame: &Blame, head: &Trace, account: &Account, rule: &Ru
         let text =
             format!("The simulated sanlock was given the deliberate bug {}: {}.", mutant.name(), mutant.change());
         let remedy = format!("Run the scenario without the bug {}.", mutant.name());
-        let helpful = vec![Remedy::tested("Take the bug out", remedy, proof)];
+        let helpful = vec![Remedy::tested("Remove the bug", remedy, proof)];
         return Some(Remedies { cause: Some(Cause::new(Culprit::Mutant, text)), helpful, fork, ..Remedies::default() });
     }
     let is_proved = !blame.flaws.is_empty();
@@ -26,10 +26,10 @@ pub(super) fn remedies(blame: &Blame, head: &Trace, account: &Account, rule: &Ru
     weak_points.sort_by_key(|point| point.scenario != head.scenario.name);
     let fixes = weak_points.iter().map(WeakPoint::fix_within_sentence).collect::<Vec<_>>();
     let text = match &fixes[..] {
-        [] => "It would have to fix some or all of the flaws that `leaselab list weak-points` lists.".to_owned(),
-        _ if is_proved => format!("It would have to {}.", fixes.join("; or ")),
+        [] => "Some or all of the bugs in `leaselab list known-bugs` must be fixed.".to_owned(),
+        _ if is_proved => format!("The code must {}.", fixes.join("; or ")),
         _ => format!(
-            "It would have to {}. leaselab has tested that together with all its other fixes.",
+            "The code must {}. leaselab has tested that together with all its other fixes.",
             fixes.join("; and ")
         ),
     };
@@ -57,7 +57,7 @@ fn precaution(points: &[WeakPoint], is_one_enough: bool) -> Option<Remedy> {
     }
     sentences.first()?;
     if !is_one_enough && points.iter().any(|point| point.advice.is_empty()) {
-        sentences.push("That does not cover each of these flaws; sanlock needs a fix.");
+        sentences.push("That does not cover all of these bugs; sanlock needs a fix.");
     }
-    Some(Remedy::new("Avoid what provokes the flaw", sentences.join(" "), None))
+    Some(Remedy::new("Avoid triggering the bug", sentences.join(" "), None))
 }

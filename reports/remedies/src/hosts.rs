@@ -27,7 +27,7 @@ impl Setting {
             Setting::IoTimeout => "io_timeout",
             Setting::WatchdogTimeout => "the watchdog timeout",
             Setting::KillGrace => "kill_grace",
-            Setting::Drift => "the drift of the clock",
+            Setting::Drift => "the clock drift",
             Setting::HostId => "the host id",
             Setting::HostName => "our_host_name",
         }

@@ -58,7 +58,7 @@ impl Remedy {
 
     fn tested(title: &str, mut text: String, proof: Proof) -> Remedy {
         if let Some(seed) = proof.with.first_seed {
-            text += &format!(" Some other runs still fail with this change, such as that of `--seed {seed}`.");
+            text += &format!(" Some other runs still fail with this change, such as `--seed {seed}`.");
         }
         Remedy::new(title, text, Some(proof))
     }

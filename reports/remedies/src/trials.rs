@@ -138,8 +138,12 @@ impl Trials<'_> {
         let property = failure.and_then(|failure| failure.property);
         // Another invariant may fail with any setting, and must then not hide the cause of this violation.
         self.failed.extend(failure.filter(|_| property == Some(self.violation.property)).map(|failure| failure.run));
-        let may_be_worse =
-            is_about_availability(self.violation.property) && property.is_some_and(|it| it.rule().is_split_brain);
+        let adds_harm = failure.and_then(|failure| failure.symptom).is_some_and(|symptom| {
+            matches!(symptom, Symptom::ForbiddenKill | Symptom::ForbiddenReset)
+                && ![symptom, Symptom::ForbiddenReset].contains(&self.violation.symptom)
+        });
+        let may_be_worse = is_about_availability(self.violation.property)
+            && (adds_harm || property.is_some_and(|it| it.rule().is_split_brain));
         self.partial.extend((!may_be_worse).then_some(cure));
         None
     }

@@ -24,10 +24,10 @@ impl Remedies {
         if let (Some(broken), None) = (self.broken_assumption, &self.fix) {
             use reports::account::BrokenAssumption::{FailedWriteOfVm, WriteOutlivedVm};
             if let FailedWriteOfVm | WriteOutlivedVm = broken {
-                return "sanlock can end a VM, but cannot take back a write that NFS has kept.".to_owned();
+                return "sanlock can kill a VM, but cannot cancel a write that NFS still holds.".to_owned();
             }
             return format!(
-                "Leases rest on assumption {}, also with all of leaselab's fixes.",
+                "Leases depend on assumption {}, even with all of leaselab's fixes.",
                 broken.id().unwrap_or_default()
             );
         }
@@ -35,16 +35,18 @@ impl Remedies {
             let rest = if wait.exceeds_limit { "" } else { " leaselab could not trace the rest of the downtime." };
             return format!("{}{rest}", wait.text);
         }
-        let at_fault = "The software is at fault: this run does not fail once all flaws that leaselab knows are fixed.";
+        let at_fault = "The software is at fault: this run does not fail once all known bugs are fixed.";
         let mut text = match self.fix.as_ref().map(|_| self.weak_points.len()) {
-            Some(0) => format!("{at_fault} No single flaw was shown to be the cause."),
-            Some(flaws) => format!(
-                "{at_fault} In other runs of this scenario, each of {flaws} flaws alone caused such a failure: {}",
+            Some(0) => format!("{at_fault} No single bug was shown to be the cause."),
+            Some(1) => format!(
+                "{at_fault} In other runs of this scenario, one bug alone caused such a failure: {}",
                 crate::cause::listed(&self.weak_points)
             ),
-            None if self.is_searched => {
-                "leaselab could not trace this to one setting or to one flaw in the software.".to_owned()
-            }
+            Some(flaws) => format!(
+                "{at_fault} In other runs of this scenario, {flaws} bugs each caused such a failure on their own: {}",
+                crate::cause::listed(&self.weak_points)
+            ),
+            None if self.is_searched => "leaselab could not trace this to one setting or to one known bug.".to_owned(),
             None => "leaselab did not look for the cause of this run.".to_owned(),
         };
         if scenario.beyond {
@@ -68,7 +70,7 @@ impl Remedies {
             let program = self.weak_points.first().map_or("sanlock", |point| point.program());
             let mut text = format!("leaselab knows no setting that prevents this; {program} needs a fix.");
             if self.weak_points().iter().any(is_provoked_by_late_writes) {
-                text += " Late writes can provoke it, so repair slow or failing storage paths.";
+                text += " Late writes can trigger the bug, so repair slow or failing storage paths.";
             }
             return Some(text);
         }
@@ -82,7 +84,7 @@ impl Remedies {
             "`leaselab what-if` compares settings of your choice. If you can accept what happened, change the limits \
              under [expect] in the scenario file."
         } else if account.ballot.is_some() {
-            "The steps show how the ballot has failed, so give them to those who maintain the lease code."
+            "The steps show how the ballot failed; send them to the maintainers of the lease code."
         } else {
             "Guard against the failures that the steps show."
         };
@@ -99,10 +101,11 @@ impl Remedies {
     pub fn gate_of(&self, remedy: &Remedy) -> Option<String> {
         let Confirmed { settings, runs, failure } =
             self.confirmed.as_ref().filter(|_| self.helpful.first() == Some(remedy))?;
+        let runs = format!("{runs} gate run{}", if *runs == 1 { "" } else { "s" });
         Some(match (failure, settings.as_ref().filter(|_| self.gate.is_none())) {
-            (Some(failure), _) => format!("But it is not enough for the gate: {}.", shown(failure)),
-            (None, Some(settings)) => format!("With `--set {settings}`, {runs} of the gate's runs pass, too."),
-            (None, None) => format!("{runs} of the gate's runs pass, too."),
+            (Some(failure), _) => format!("But that is not enough to pass the gate: {}.", shown(failure)),
+            (None, Some(settings)) => format!("leaselab also tried `--set {settings}` in {runs}; none failed."),
+            (None, None) => format!("leaselab also tried it in {runs}; none failed."),
         })
     }
 
@@ -115,7 +118,7 @@ impl Remedies {
     pub fn evidence(&self, remedy: &Remedy) -> String {
         match (&remedy.proof, &self.fork) {
             (Some(Proof { without, .. }), Some(fork)) => format!(
-                "leaselab continued this run from {fork} in {} ways: {} failed without this change, and none with it.",
+                "leaselab branched this run at {fork} into {} runs: {} failed without this change, and none with it.",
                 without.runs, without.found
             ),
             (Some(_), None) => "With this change, the simulated run no longer fails.".to_owned(),

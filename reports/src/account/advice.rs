@@ -64,7 +64,7 @@ fn against_outage(case: &Case<'_>, account: &Account) -> Option<Advice> {
     let what_happened = if cut.merged.is_empty() {
         format!("{:#} was without its storage", names.host(host))
     } else {
-        "The storage was away".to_owned()
+        "The storage was down".to_owned()
     };
     let text = format!(
         "{} for {seconds} s. `{}` looks for settings that survive this outage, and says what they cost.",

@@ -53,13 +53,13 @@ pub(super) fn origin_sentence(origin: Origin, case: &Case<'_>) -> Option<String>
     let seed = case.seed;
     Some(match origin {
         Origin::Adapted => {
-            format!("The trace's requests and faults were repeated with {}, so times can differ.", super::engine(case))
+            format!("The trace's requests and faults were rerun with {}, so times can differ.", super::engine(case))
         }
         Origin::OwnSeed => {
-            format!("This is another run than the one in the trace: its seed {seed} was simulated again.")
+            format!("This is not the recorded run: the trace's seed {seed} was simulated again.")
         }
         Origin::Searched => format!(
-            "This is another run than the one in the trace, which did not show the violation here. A search in its \
+            "This is not the recorded run, which did not reproduce the violation here. A search of its \
              scenario found this one, with seed {seed}."
         ),
         _ => return None,
@@ -72,7 +72,7 @@ pub(super) fn added_sentences(origin: Origin, case: &Case<'_>, end: &str) -> Str
     // A run that was transferred to another daemon follows no seed, even if its trace does. Any run of a real sanlock
     // may be such a run.
     if origin != Origin::Recorded || case.scenario.external.is_some() {
-        return format!("The repeated requests and faults end at {end}. {added}");
+        return format!("The replayed requests and faults end at {end}. {added}");
     }
     format!("This recording was shortened or edited, and ends at {end}. {added}")
 }

@@ -55,8 +55,8 @@ impl BrokenAssumption {
             Self::FailedWriteOfVm => {
                 return "No lease prevents this: the soft mount sent a write that had failed. That breaks assumption A13.".to_owned();
             }
-            Self::WriteOutlivedBoot => "a write from before a reset reached the disk when its host used the disk again",
-            Self::StrayWrite => "a write reached the disk after sanlock had had its answer",
+            Self::WriteOutlivedBoot => "a write from before a reset reached the disk after its host had resumed I/O",
+            Self::StrayWrite => "a write reached the disk after sanlock had seen it complete",
             Self::LateFormat => "an old write formatted a lease of an index when another host had taken that lease",
             Self::LateIndexWrite => "an old write reached an index of leases after another host had changed that index",
             Self::UndeclaredChild => "a child used the lease, and its lockspace was not declared as used-by-orphans",
@@ -76,8 +76,8 @@ impl BrokenAssumption {
                 "write-ends-before-the-reboot",
             ),
             Self::StrayWrite => Advice::new(
-                "Use storage on which an answer ends a write",
-                "The storage must abort a write before it fails or is repeated on another path. Where it does not, as \
+                "Use storage on which no write outlives its completion",
+                "The storage must abort a write before it fails or is retried on another path. Where it does not, as \
                  with a soft NFS mount, one such write can erase a shared lease, or free the host id of a live owner. \
                  Only exclusive compare-and-write leases outside a resource index keep one owner.",
                 None,

@@ -59,8 +59,8 @@ impl Renewals {
         let free = Some(renewed.after_micros(seconds * SECOND)).filter(|free| *free > off.from)?;
         let text = format!(
             "{:#} went down with the lease, which it had last renewed at {}. A silent host may still write, so the \
-             others must wait for {seconds} s, until {} at the earliest. That follows from io_timeout {io_timeout} \
-             and the watchdog timeout.",
+             others must wait for {seconds} s, until {} at the earliest. That wait follows from io_timeout \
+             {io_timeout} and the watchdog timeout.",
             Names(setup).host(held.host),
             record.clock.time(renewed),
             record.clock.time(free)

@@ -124,7 +124,7 @@ impl Narrator {
         {
             fact.at = *renewed;
             fact.text = format!("{:#} renewed its leases for the last time.", names.host(*host));
-            fact.detail = "Then its storage stopped answering.".to_owned();
+            fact.detail = "Then its storage stopped responding.".to_owned();
         }
         Some(fact)
     }
@@ -138,11 +138,9 @@ impl Narrator {
             Action::KillDaemon { .. } => Fact::new(Kind::DaemonKilled, format!("sanlock was killed on {}", who()))
                 .with_plural("sanlock was killed on ", "")
                 .with_detail("The programs there kept running."),
-            Action::StartDaemon { .. } => {
-                Fact::new(Kind::DaemonStarted, format!("sanlock was started again on {}", who()))
-                    .with_plural("sanlock was started again on ", "")
-                    .with_detail("It had no record of the leases that programs there held.")
-            }
+            Action::StartDaemon { .. } => Fact::new(Kind::DaemonStarted, format!("sanlock was restarted on {}", who()))
+                .with_plural("sanlock was restarted on ", "")
+                .with_detail("It had no record of the leases that programs there held."),
             Action::KillWdmd { .. } => fault(format!("The watchdog daemon was killed on {}", who()))
                 .with_plural("The watchdog daemon was killed on ", ""),
             Action::Garble { .. } => fault(format!("A program on {} sent sanlock an invalid message", who())),
@@ -172,14 +170,14 @@ impl Narrator {
                 Fact::new(kind, format!("{:#} began to {}", who(), task.words(names.0)))
             }
             Action::Pool { step: PoolStep::Tear, .. } => {
-                fault(format!("The pool manager on {} crashed within a write", who()))
+                fault(format!("The pool manager on {} crashed during a write", who()))
             }
             Action::Hosted { state: AgentState::Starting, .. } => {
                 Fact::new(Kind::Manager, format!("{:#} began to bring up the hosted engine", who()))
             }
             Action::Manager { learns, .. } => manager_fact(*learns, &who()),
             Action::RestartWdmd { .. } if self.lvm.is_none() => {
-                fault(format!("The watchdog daemon was started again on {}", who()))
+                fault(format!("The watchdog daemon was restarted on {}", who()))
             }
             Action::ForgetKeys { .. } => fault("The storage forgot its persistent reservation".to_owned()),
             Action::StepWallClock { .. } => {
@@ -220,7 +218,7 @@ impl Narrator {
             Event::Aborted { host, disk, io, .. } => {
                 self.given_up.insert((*disk, *io), "after it was aborted");
                 let role = self.io_role(*host, *disk, self.writes.get(&(*disk, *io)).map_or(at, |(issued, _)| *issued));
-                let fact = Fact::new(Kind::FailedIo, format!("A compare-and-write of {} timed out", names.host(*host)));
+                let fact = Fact::new(Kind::FailedIo, format!("A compare-and-write by {} timed out", names.host(*host)));
                 Some(Fact { role, ..fact }.with_detail("sanlock could not know whether it had reached the disk."))
             }
             Event::ReadIssued { host, disk, io, offset, .. } => {
@@ -243,7 +241,7 @@ impl Narrator {
                 Some(Fact::new(Kind::Fault, text).with_subject(Some(Subject::Lease(lease))))
             }
             Event::Overwritten { host, resource } if !names.0.indices.is_empty() => {
-                let text = format!("A write of {} formatted {}", names.host(*host), names.lease(*resource));
+                let text = format!("A write by {} formatted {}", names.host(*host), names.lease(*resource));
                 Some(Fact::new(Kind::LateIo, text).with_subject(Some(Subject::Lease(*resource))))
             }
             Event::Vanished { disk, io } => {
@@ -261,7 +259,9 @@ impl Narrator {
                 }
                 let age = at.micros_since(issued);
                 let how = match (intact, ghost) {
-                    (false, _) if matches!(self.landing, Some(Landing::Rotten { .. })) => "with a wrong bit".to_owned(),
+                    (false, _) if matches!(self.landing, Some(Landing::Rotten { .. })) => {
+                        "with a flipped bit".to_owned()
+                    }
                     (false, _) => "only in part".to_owned(),
                     (true, true) => {
                         self.given_up.get(&(*disk, *io)).copied().unwrap_or("after its daemon had ended").to_owned()
@@ -271,15 +271,15 @@ impl Narrator {
                 };
                 let lease = names.0.resource_at(*disk, *offset);
                 let target = lease.map_or(String::new(), |lease| format!(" to {}", names.lease(lease)));
-                let text = format!("A write of {}{target} reached the disk {how}", names.host(*host));
+                let text = format!("A write by {}{target} reached the disk {how}", names.host(*host));
                 let role = if *intact && !ghost { self.io_role(*host, *disk, issued) } else { Role::OddIo };
                 self.late_write = Some((*disk, *io, at));
                 Some(Fact { role, ..Fact::new(Kind::LateIo, text).with_subject(lease.map(Subject::Lease)) })
             }
             Event::Completed { host, disk, io, ending, .. } if ending.stray().is_some() => {
-                self.given_up.insert((*disk, *io), "after its answer");
+                self.given_up.insert((*disk, *io), "after its completion");
                 let how = if *ending == sim_disk::Ending::WITH_COPY { "succeeded, but a copy" } else { "failed, but" };
-                let text = format!("A write of {} {how} was still in flight", names.host(*host));
+                let text = format!("A write by {} {how} was still in flight", names.host(*host));
                 Some(Fact { role: Role::OddIo, ..Fact::new(Kind::FailedIo, text) })
             }
             Event::Completed { host, disk, io, completion, took, .. } => {
@@ -366,8 +366,8 @@ impl Narrator {
         let (who, was_cut_off) = (names.host(host), self.broken_paths.iter().any(|(of, _)| *of == host));
         if state == PathState::Open {
             self.broken_paths.remove(&(host, disk));
-            let repair = Fact::new(Kind::Repaired, format!("The storage of {who} answered again"));
-            return was_cut_off.then(|| repair.with_plural("The storage of ", " answered again"));
+            let repair = Fact::new(Kind::Repaired, format!("The storage of {who} responded again"));
+            return was_cut_off.then(|| repair.with_plural("The storage of ", " responded again"));
         }
         let (is_further, last_cut) = (self.broken_paths.insert((host, disk)), self.cut_at.insert(host, at));
         let minor = |text| Fact::new(Kind::MinorFault, text);
@@ -408,7 +408,7 @@ impl Narrator {
                 let how = if *mode == Mode::Shared { " in shared mode" } else { "" };
                 // If the host's last ballot was for this version, add why it took the lease for available.
                 let reason = self.reasons.get(&host).filter(|(version, _)| *version == lver.0);
-                lease_fact(Kind::Granted, "was given", resource, how)
+                lease_fact(Kind::Granted, "acquired", resource, how)
                     .with_detail(reason.map_or("", |(_, reason)| takeover_sentence(*reason)))
             }
             Event::UseChanges { resource, mode: Mode::Shared, .. } => {
@@ -499,7 +499,7 @@ impl Narrator {
                 host_did(Kind::FailedIo, "could not renew its leases").with_detail(failed_renewal_sentence(*why))
             }
             EngineEvent::Heeded { .. } => {
-                host_did(Kind::Message, "found a request of another host for a lease that it held")
+                host_did(Kind::Message, "found another host's request for a lease that it held")
             }
             EngineEvent::JoinFailed { .. } => host_did(Kind::Refused, "failed to join"),
             EngineEvent::Killing { failed, .. } => {
@@ -508,7 +508,7 @@ impl Narrator {
                 let age = age.map_or(String::new(), |age| format!("Its last renewal was {age} old."));
                 // Unless the lockspace has failed, an administrator removes it. `request_fact` describes that request.
                 return failed.then(|| {
-                    host_did(Kind::LeasesLost, "lost its leases, and began to end their programs").with_detail(age)
+                    host_did(Kind::LeasesLost, "lost its leases, and began to stop their holders").with_detail(age)
                 });
             }
             EngineEvent::Chosen { lver, owner, .. } => {
@@ -517,7 +517,7 @@ impl Narrator {
                 let whom = if is_own { "itself".to_owned() } else { format!("host id {owner}") };
                 host_did(
                     Kind::Won(lver.0),
-                    &format!("finished its ballot, and took {whom} for the owner of version {lver}"),
+                    &format!("finished its ballot, and considered {whom} the owner of version {lver}"),
                 )
             }
             _ => return None,
@@ -533,13 +533,11 @@ impl Narrator {
             Request::Acquire { terms, .. } if terms.num_hosts != 0 => {
                 return host_did(
                     Kind::Fault,
-                    &format!("asked for a lease, and set its num_hosts to {}", terms.num_hosts),
+                    &format!("requested a lease, and set its num_hosts to {}", terms.num_hosts),
                 );
             }
-            Request::Acquire { lockspace, resource, .. } => (Kind::Asked, "asked for", lockspace, resource),
-            Request::Convert { lockspace, resource, .. } => {
-                (Kind::Command, "asked for another mode of", lockspace, resource)
-            }
+            Request::Acquire { lockspace, resource, .. } => (Kind::Asked, "requested", lockspace, resource),
+            Request::Convert { lockspace, resource, .. } => (Kind::Command, "asked to convert", lockspace, resource),
             Request::SetLvb { lockspace, resource, .. } => (Kind::Command, "set the value of", lockspace, resource),
             Request::Rename { lockspace, resource, .. } => (Kind::Command, "asked to rename", lockspace, resource),
             Request::Call { lockspace, resource, .. } => {
@@ -549,7 +547,7 @@ impl Narrator {
             Request::RemLockspace { .. } => {
                 return Some(
                     host_did(Kind::Leaves, "was told to leave its lockspace")?
-                        .with_detail("It stopped renewing, and reading what other hosts write."),
+                        .with_detail("It stopped renewing, and no longer read the other hosts' records."),
                 );
             }
             Request::Shutdown { .. } => return host_did(Kind::Leaves, "was told to shut sanlock down"),
@@ -569,7 +567,7 @@ impl Narrator {
 fn misdirected_fact(names: Names<'_>, host: Host, disk: DiskId, offsets: [u64; 2], bytes: u64) -> Fact {
     let [intended, hit] = offsets.map(|offset| names.0.resource_at(disk, offset));
     let target = intended.map_or(String::new(), |lease| format!(" to {}", names.lease(lease)));
-    let fact = Fact::new(Kind::LateIo, format!("A write of {}{target} landed in the wrong place", names.host(host)));
+    let fact = Fact::new(Kind::LateIo, format!("A write by {}{target} landed in the wrong place", names.host(host)));
     let [meant, overwritten] = offsets.map(|offset| names.0.place_text(disk, offset, bytes));
     Fact { role: Role::OddIo, ..fact }
         .with_subject(hit.or(intended).map(Subject::Lease))
@@ -585,7 +583,7 @@ fn manager_fact(report: HostReport, host: &Phrase) -> Fact {
             (Kind::Concluded, format!("was told by a person or by power management that {host} was off"))
         }
         HostReport::NonOperational => (Kind::Manager, format!("began to move VMs off {host}")),
-        HostReport::Failed => (Kind::Concluded, format!("took an unanswered start on {host} for failed")),
+        HostReport::Failed => (Kind::Concluded, format!("treated an unanswered start on {host} as failed")),
         HostReport::Restored => (Kind::Concluded, "was restored from an old database".to_owned()),
         HostReport::NotFenced => (Kind::Manager, format!("was not allowed to switch {host} off")),
         HostReport::Silent => (Kind::Manager, format!("declared {host} non-responsive")),
@@ -593,8 +591,8 @@ fn manager_fact(report: HostReport, host: &Phrase) -> Fact {
         HostReport::NoProxy => (Kind::Manager, format!("found no host that could switch {host} off")),
         HostReport::Dumping => (Kind::Concluded, format!("learned that {host} was writing a kernel dump")),
         HostReport::FalselyEmpty => (Kind::Concluded, format!("got a false report that nothing ran on {host}")),
-        HostReport::Delayed => (Kind::Manager, format!("began to get messages of {host} late")),
-        HostReport::AnswersLost => (Kind::Manager, format!("began to lose the answers of {host}")),
+        HostReport::Delayed => (Kind::Manager, format!("began to receive messages from {host} late")),
+        HostReport::AnswersLost => (Kind::Manager, format!("began to lose replies from {host}")),
         HostReport::Repeated => (Kind::Concluded, format!("exchanged an old message with {host} a second time")),
         HostReport::Elected => (Kind::Command, format!("chose {host} as the pool manager")),
         HostReport::DomainInUse => (Kind::Manager, format!("kept a storage domain active for a VM on {host}")),
@@ -608,11 +606,11 @@ fn manager_fact(report: HostReport, host: &Phrase) -> Fact {
 fn takeover_sentence(reason: TakeoverReason) -> &'static str {
     match reason {
         TakeoverReason::Free | TakeoverReason::Mine | TakeoverReason::Released => "",
-        TakeoverReason::MyEarlierLife => "It had owned the lease itself before its sanlock began afresh.",
-        TakeoverReason::OwnerLeft => "The owner's sanlock had signed off, so its leases counted as free.",
-        TakeoverReason::OwnerRejoined => "The owner's sanlock had begun afresh, so its old leases counted as free.",
-        TakeoverReason::OwnerDead => "It had seen no renewal of the owner, and took it for dead.",
-        TakeoverReason::LeaderRegressed => "The record of the owner on disk was outdated.",
+        TakeoverReason::MyEarlierLife => "It had owned the lease itself before its sanlock rejoined.",
+        TakeoverReason::OwnerLeft => "The owner's sanlock had released its host id, so its leases counted as free.",
+        TakeoverReason::OwnerRejoined => "The owner's sanlock had rejoined, so its old leases counted as free.",
+        TakeoverReason::OwnerDead => "It had seen no renewal by the owner, and considered it dead.",
+        TakeoverReason::LeaderRegressed => "The owner's record on the disk was stale.",
     }
 }
 

@@ -75,14 +75,14 @@ impl OddIo {
         let who = names.host(self.host);
         let what = purpose.unwrap_or_else(|| {
             let target = self.lease.map_or("its lockspace".to_owned(), |lease| names.lease(lease).to_string());
-            if self.is_write { format!("A write of {who} to {target}") } else { format!("A read of {target} by {who}") }
+            if self.is_write { format!("A write by {who} to {target}") } else { format!("A read of {target} by {who}") }
         });
         let after = |at: Instant| length(at.micros_since(self.issued.at));
         let is_slow = self.to.micros_since(self.issued.at) >= SLOW;
         let failed = if is_slow { format!("failed after {}", after(self.to)) } else { "failed".to_owned() };
         let (text, detail) = match (self.oddity(), self.landed) {
             (Oddity::Torn, Some(at)) => {
-                ("was torn".to_owned(), format!("One part reached the disk now, and the rest after {}.", after(at)))
+                ("was torn".to_owned(), format!("One part landed at once, and the rest after {}.", after(at)))
             }
             (Oddity::Torn, None) if self.to == Instant::NEVER => {
                 ("was torn".to_owned(), "One part reached the disk, and the rest was still in flight.".to_owned())
@@ -92,12 +92,12 @@ impl OddIo {
             }
             (Oddity::Torn, None) => ("was torn".to_owned(), "Only one part reached the disk.".to_owned()),
             (Oddity::Misdirected, _) => ("landed in the wrong place".to_owned(), String::new()),
-            (Oddity::Corrupted, _) => ("reached the disk with a wrong bit".to_owned(), String::new()),
-            (Oddity::Failed, Some(_)) => (failed, "It had reached the disk all the same.".to_owned()),
-            (Oddity::Failed, None) if self.is_stray => (failed, "It stayed in flight all the same.".to_owned()),
+            (Oddity::Corrupted, _) => ("reached the disk with a flipped bit".to_owned(), String::new()),
+            (Oddity::Failed, Some(_)) => (failed, "It had reached the disk anyway.".to_owned()),
+            (Oddity::Failed, None) if self.is_stray => (failed, "It stayed in flight anyway.".to_owned()),
             (Oddity::Failed, None) => (failed, String::new()),
             (Oddity::Late, _) if self.to == Instant::NEVER || self.is_cut_off => {
-                ("got no answer".to_owned(), String::new())
+                ("did not complete".to_owned(), String::new())
             }
             (Oddity::Late, _) => (format!("took {}", after(self.to)), String::new()),
         };

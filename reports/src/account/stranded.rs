@@ -58,7 +58,7 @@ pub(super) fn explain(finding: &mut Finding, case: &Case<'_>, record: &RunRecord
         }
         let storage = lease_core::printable::shown(&case.scenario.storages[usize::from(disk.0)].name).to_string();
         let why =
-            server.map_or(String::new(), |server| format!(", because {} serves it, and was down", names.host(server)));
+            server.map_or(String::new(), |server| format!(", because its server, {}, was down", names.host(server)));
         finding.lead.extend(of_vms(case, &vms, &storage));
         finding.steps.retain(|step| (step.kind, step.at) != (Kind::StorageLost, from) || step.host.is_none());
         let step = |at, kind, text: &str| Fact { at, ..Fact::new(kind, format!("Storage {storage} {text}")) };
@@ -113,9 +113,9 @@ fn users_of<'a>(case: &'a Case<'_>, disk: DiskId) -> impl Iterator<Item = Proces
 
 pub(super) fn advice(case: &Case<'_>) -> Advice {
     let text = if case.setup.vms.is_empty() {
-        "No timeout lets a lease fail over while its storage is gone. Move the leases to a storage that no host serves."
+        "No timeout lets a lease fail over while its storage is gone. Move the leases to storage that no host serves."
     } else {
         explain::settings::SERVED_BY_HOST
     };
-    Advice::new("Use a storage that outlives each host", text.to_owned(), None)
+    Advice::new("Use storage that outlives each host", text.to_owned(), None)
 }

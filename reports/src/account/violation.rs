@@ -51,7 +51,7 @@ pub(super) fn assertion(case: &Case<'_>, record: &RunRecord, at: Instant, what: 
             "Failure of leaselab",
             "leaselab stopped the run",
             OWN_FAILURE.to_owned(),
-            vec![format!("At {time}, {why}. This is a bug of leaselab. The run says nothing about {engine}.")],
+            vec![format!("At {time}, {why}. This is a bug in leaselab. The run says nothing about {engine}.")],
         ),
         // The message names the program. Its further lines have the stack and the end of the log.
         Some(_) => {
@@ -118,7 +118,7 @@ pub(super) fn finding(
         lead: format!("At {}, {}.", record.clock.time(at), in_plain_words(&violation.what, names, record.clock)),
         finding: Finding {
             severity: Severity::Bad,
-            kind: "Rule broken",
+            kind: "Invariant violated",
             headline,
             lead: Vec::new(),
             steps: Vec::new(),
@@ -409,8 +409,7 @@ impl Draft<'_> {
     /// Rewords the lead for a lease that was granted although the disk does not name its host.
     fn describe_grant_without_record(&mut self) -> Option<()> {
         let (who, time) = (self.names.host(*self.finding.hosts.first()?), self.time(self.at));
-        self.lead =
-            format!("At {time}, {who} was given {}, but the disk did not show that it had it.", self.subject_name);
+        self.lead = format!("At {time}, {who} acquired {}, but the disk did not record that.", self.subject_name);
         Some(())
     }
 
@@ -423,7 +422,7 @@ impl Draft<'_> {
             self.finding.headline = format!("{who:#} used its lease {length} too long");
         }
         self.lead = format!(
-            "At {time}, {who} still used {lease}, although it had not renewed for so long that it counted as dead."
+            "At {time}, {who} still used {lease}, although its last renewal was so old that it counted as dead."
         );
         self.moment.text = format!("{who:#} still used {lease}.");
         self.moment.detail = "Its watchdog should have reset it by then.".to_owned();
@@ -451,9 +450,9 @@ impl Draft<'_> {
             _ => return None,
         };
         let allowed = match limits {
-            Some((_, 0)) => "but was to run without a break".to_owned(),
-            Some((_, most)) if at.micros_since(from) > most => format!("not for {} at most", length(most)),
-            Some((least, _)) if at.micros_since(from) < least => format!("not for {} at least", length(least)),
+            Some((_, 0)) => "but no downtime was allowed".to_owned(),
+            Some((_, most)) if at.micros_since(from) > most => format!("but the limit is {}", length(most)),
+            Some((least, _)) if at.micros_since(from) < least => format!("but the minimum is {}", length(least)),
             _ => return None,
         };
         let (name, in_full, down) = match lock {
@@ -581,11 +580,11 @@ fn in_plain_words(what: &str, names: Names<'_>, clock: Clock) -> String {
 }
 
 /// Terms of the protocol in descriptions, and the words of an account for them.
-const TERMS: [(&str, &str); 12] = [
+const TERMS: [(&str, &str); 11] = [
     ("no other host that lived did so since that was asked at", "no live host has owned it since the request at"),
-    (" leader record ", " owner record "),
-    (" a leader ", " an owner record "),
-    (" leader ", " owner record "),
+    // Shortened first, so that the next pair does not double "record".
+    (" leader record ", " leader "),
+    (" leader ", " leader record "),
     (" resource ", " lease "),
     (" delta lease ", " host id record "),
     (" the healing", " the repair of all faults"),

@@ -184,7 +184,7 @@ pub(super) fn complete(finding: &mut Finding, record: &RunRecord, violation: &Vi
         {
             let lasted = length(span.to.micros_since(span.from));
             reset.detail =
-                format!("The freeze had lasted {lasted}, and a watchdog resets a host that stops serving it.");
+                format!("The freeze had lasted {lasted}, and a watchdog resets a host that stops pinging it.");
         }
     }
     steps.sort_by_key(Fact::order);

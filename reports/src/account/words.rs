@@ -100,7 +100,7 @@ pub fn engine(case: &scenarios::Case<'_>) -> String {
         (Some(real), _) => format!("the real sanlock {}", real.versions()),
         (None, ProfileName::Sanlock385) => "sanlock 3.8.5".to_owned(),
         (None, ProfileName::Sanlock51) => "sanlock 5.1.1".to_owned(),
-        (None, ProfileName::Hardened) => "the repaired sanlock".to_owned(),
+        (None, ProfileName::Hardened) => "the hardened sanlock".to_owned(),
         (None, ProfileName::WithoutLeases) => "VMs without leases".to_owned(),
     }
 }

@@ -1,6 +1,6 @@
 //! Writes the findings into the manual.
 
-use super::{ALL, Class, Finding};
+use super::{ALL, Class};
 use crate::markdown::{code, heading, row, with_code};
 use model::history::Property;
 
@@ -16,38 +16,38 @@ const CLASSES: [(Class, &str, &str); 4] = [
     (
         Class::Debatable,
         "Deliberate, or remote",
-        "A maintainer may answer that this is meant, or that the fault is too unlikely.",
+        "A maintainer may reply that this is intended, or that the fault is too unlikely.",
     ),
     (
         Class::Overridden,
         "After an overridden guard or a duplicate host id",
-        "These are no bugs of sanlock. They show what an operator's script or mistake can cost.",
+        "These are not sanlock bugs. They show what an operator's script or mistake can cost.",
     ),
 ];
 
-/// Returns a table of findings. `has_prevention`: whether it says what prevents each, in place of its clients.
-fn table(is_listed: impl Fn(&Finding) -> bool, has_prevention: bool) -> String {
-    let rows = ALL.iter().filter(|finding| is_listed(finding)).map(|finding| {
-        let fourth = if has_prevention { finding.prevention } else { finding.clients.words() };
+/// Returns the table of the findings in one class.
+fn table(class: Class) -> String {
+    let rows = ALL.iter().filter(|finding| finding.class == class).map(|finding| {
         let (what, needs) =
             (with_code(finding.what), with_code(&format!("{}.{}", finding.needs(), finding.untested())));
         let report = finding.report.map(|report| format!("; [report](reports/{report}.md)")).unwrap_or_default();
-        row(&[&code(finding.scenario), &what, &needs, fourth, &(finding.evidence() + &report)])
+        row(&[&code(finding.scenario), &what, &needs, finding.clients.words(), &(finding.evidence() + &report)])
     });
-    let fourth = if has_prevention { "what prevents it " } else { "clients " };
-    heading(&["scenario ", "what happens ", "it needs ", fourth, "evidence "]) + &rows.collect::<String>()
+    heading(&["scenario ", "what happens ", "it needs ", "clients ", "evidence "]) + &rows.collect::<String>()
 }
 
-/// Returns the table of `docs/findings/lvm.md`: the findings in which two hosts write to one volume.
+/// Returns the table of remedies for the findings in which two hosts write to one volume.
 pub fn with_volumes() -> String {
-    table(|finding| finding.property == Property::ActiveVolume, true)
+    let findings = ALL.iter().filter(|finding| finding.property == Property::ActiveVolume);
+    let rows = findings.map(|finding| row(&[&code(finding.scenario), finding.prevention]));
+    heading(&["scenario ", "what prevents it "]) + &rows.collect::<String>()
 }
 
 /// Returns sections of `docs/findings/evidence.md`: a table for each class, and the commands that repeat findings.
 pub fn in_full() -> String {
     let mut text = String::new();
     for (class, title, meaning) in CLASSES {
-        text += &format!("### {title}\n\n{meaning}\n\n{}\n", table(|finding| finding.class == class, false));
+        text += &format!("### {title}\n\n{meaning}\n\n{}\n", table(class));
     }
     text += "### Commands that were not run\n\n\
         **These commands destroy data, and can reset a host.** Use two test hosts A and B that run wdmd and sanlock, \

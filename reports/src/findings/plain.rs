@@ -44,15 +44,15 @@ fn condition(need: Need) -> Option<&'static str> {
     match need {
         Need::Sanlock5 => Some("the hosts run sanlock 5.1.1"),
         Need::Classic => Some(
-            "the hosts choose a lease's owner by voting on the disk (sanlock 3 always does, and sanlock 5 unless it \
-             has created the lease itself on a disk with the SCSI command COMPARE AND WRITE)",
+            "the hosts use Disk Paxos leases (sanlock 3 always does; sanlock 5 does unless it created the \
+             lease itself on a disk that supports COMPARE AND WRITE)",
         ),
         Need::Caw => {
             Some("the hosts use compare-and-write leases, which sanlock 5 creates by default if the disk allows it")
         }
         Need::NoTimeout => Some("the leases are set never to expire"),
         Need::RareRenewals => {
-            Some("sanlock's setting io_timeout is at least half the watchdog's timeout, so 30 s or more by default")
+            Some("io_timeout is at least half the watchdog timeout, which means 30 s or more by default")
         }
         Need::DuplicateHostId => Some("two hosts were given the same host id"),
         Need::Override(_, clause) => Some(clause),
@@ -74,16 +74,16 @@ fn programs(clients: Clients) -> Option<&'static str> {
         }
         Clients::Renaming => "programs that use a lease after it was renamed, so not shared LVM",
         Clients::Converting => "programs that switch a lease between shared and exclusive, as shared LVM does",
-        Clients::Adopting => "programs that take over the leases of one that has ended, as shared LVM can",
+        Clients::Adopting => "programs that adopt the leases of an exited program, as shared LVM can",
         Clients::Waiting => {
             "programs that wait until the lease of a silent host expires, as `sanlock client command` does. Shared LVM \
              does not wait"
         }
         Clients::WaitingOrSlow => {
             "programs that wait until the lease of a silent host expires, as `sanlock client command` does, and shared \
-             LVM if its storage is very slow and sanlock's setting io_timeout is 20 s or more"
+             LVM if its storage is very slow and io_timeout is 20 s or more"
         }
-        Clients::Disconnecting => "programs that work on after they have closed their connection to sanlock",
+        Clients::Disconnecting => "programs that keep running after closing their connection to sanlock",
         Clients::PassingNumHosts => "programs that set sanlock's num_hosts, so neither shared LVM nor oVirt",
     })
 }

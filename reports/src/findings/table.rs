@@ -21,8 +21,8 @@ pub(super) const fn not_shown(run: ClusterRun) -> ClusterRun {
 pub(super) const NO_WATCHDOG: Need = Circumstance("nowatchdog", "no watchdog");
 const FENCING_ALONE: Need = Circumstance("nowatchdog", "`persist,notimeout,nowatchdog`");
 const OUTAGE: Need = Circumstance("cut", "a loss of storage");
-const LOST_ANSWER: Need = Circumstance("io", "a write that lands, but fails or gets no answer");
-const LATE_WRITE: Need = Circumstance("io", "a write that lands after its time-out");
+const LOST_ANSWER: Need = Circumstance("io", "a write that lands, but fails or never completes");
+const LATE_WRITE: Need = Circumstance("io", "a write that lands after its timeout");
 const RESTART: Need = Circumstance("kill-daemon", "a kill and restart of sanlock");
 const UNSCANNED: Need = Circumstance("unscanned", "an acquire before the host's `host_status` lists the owner");
 pub(super) const SAME_NAME: Need = Circumstance(
@@ -85,13 +85,13 @@ pub static ALL: &[Finding] = &[
         ..writers(
             Bug,
             "lvm-daemon-killed-before-sanlock-reads",
-            "sanlock releases the persistent leases of a dead client, which should stay as orphans. No watchdog \
-             follows.",
+            "sanlock releases the persistent leases of a dead client, which should stay as orphans. The watchdog \
+             does not fire.",
             &[
                 Circumstance("kill-lvmlockd", "a client that dies"),
                 Circumstance(
                     "stall-daemon",
-                    "a request of it that sanlock has not read yet, or that is under way on a second connection",
+                    "a request from it that sanlock has not read yet, or that is in flight on a second connection",
                 ),
             ],
         )
@@ -152,13 +152,13 @@ pub static ALL: &[Finding] = &[
         untried_commands: "A: sanlock client init -s LS:0:DISK:0; sanlock client init -r LS:R:DISK:1048576\n\
             A: sanlock client add_lockspace -s LS:1:DISK:0 -o 20\n\
             A: sanlock client command -r LS:R:DISK:1048576 &\n\
-            # Cut A off from DISK just after a renewal. B asks at once after its join.\n\
+            # Cut A off from DISK just after a renewal. B requests the lease right after joining.\n\
             B: sanlock client add_lockspace -s LS:2:DISK:0 -o 5\n\
             B: sanlock client command -r LS:R:DISK:1048576 &    # gets the lease after 100 s; A keeps it for 160 s\n",
         ..owners(
             Bug,
             "mixed-io-timeouts",
-            "A host of sanlock 3 that has just joined waits for a silent owner by its own io_timeout, not by \
+            "A newly joined sanlock 3 host computes its wait for a silent owner from its own io_timeout, not from \
              the owner's longer one. 5.1.1 waits even less.",
             &[
                 Timeout,
@@ -186,7 +186,7 @@ pub static ALL: &[Finding] = &[
         ..writers(
             Bug,
             "lvm-fenced-wrong-generation",
-            "A start of the group that fails changes the host's reservation key. Fencing then removes nothing, \
+            "A failed start of the group changes the host's reservation key. Fencing then removes nothing, \
              and reports success.",
             &[
                 NoTimeout,
@@ -225,7 +225,7 @@ pub static ALL: &[Finding] = &[
             Bug,
             "lvm-migration",
             "As `lvm-migration-unanswered`, among the random faults of three migrations.",
-            &[Circumstance("lost-answer", "a write that lands, but fails or gets no answer")],
+            &[Circumstance("lost-answer", "a write that lands, but fails or never completes")],
         )
     },
     Finding {
@@ -239,7 +239,7 @@ pub static ALL: &[Finding] = &[
         ..owners(
             Bug,
             "removed-and-added-during-a-wait",
-            "An acquire outlives its lockspace, and wins the lease for a generation that is over.",
+            "An acquire outlives its lockspace, and wins the lease for an obsolete generation.",
             &[
                 Timeout,
                 Circumstance("power-loss", "a dead owner"),
@@ -259,7 +259,7 @@ pub static ALL: &[Finding] = &[
                 Timeout,
                 Circumstance("stall", "an owner that the host has not scanned since it joined"),
                 Circumstance("io", "a slow read"),
-                Circumstance("kill-daemon", "a program that only the watchdog ends"),
+                Circumstance("kill-daemon", "a program that only the watchdog can stop"),
             ],
         )
     },
@@ -281,7 +281,7 @@ pub static ALL: &[Finding] = &[
         ..writers(
             LostProtection,
             "lvm-same-host-id",
-            "The second host starts the group, and activates the volume. The first writes on until its watchdog \
+            "The second host starts the group, and activates the volume. The first keeps writing until its watchdog \
              resets it.",
             &[Caw, DuplicateHostId],
         )
@@ -292,11 +292,11 @@ pub static ALL: &[Finding] = &[
         ..owners(
             Debatable,
             "last-sharer-frees-an-orphan",
-            "A process with a persistent share ends, and leaves no orphan. Another process of its host frees \
+            "A process with a persistent share exits without leaving an orphan. Another process of its host frees \
              the lease.",
             &[Circumstance(
                 "leave-child",
-                "two processes of one host that share a lease, of which one ends while its child works on",
+                "two processes of one host that share a lease, one of which exits while its child keeps running",
             )],
         )
     },
@@ -317,8 +317,8 @@ pub static ALL: &[Finding] = &[
         ..owners(
             Debatable,
             "repeated-rename-erases-a-share",
-            "A host repeats the release of a rename, and erases the share that it has taken under the new name.",
-            &[Classic, Circumstance("io", "a write that is answered after its time-out")],
+            "A host retries the release of a rename, and erases the share that it has acquired under the new name.",
+            &[Classic, Circumstance("io", "a write that completes after its timeout")],
         )
     },
     Finding {
@@ -347,7 +347,7 @@ pub static ALL: &[Finding] = &[
             Debatable,
             "slow-writes-in-the-ballot",
             "An old vote overwrites a newer one, and a second host wins the same ballot.",
-            &[Classic, Circumstance("late-write", "a write that lands after its time-out")],
+            &[Classic, Circumstance("late-write", "a write that lands after its timeout")],
         )
     },
     Finding {
@@ -357,8 +357,8 @@ pub static ALL: &[Finding] = &[
         ..owners(
             Debatable,
             "daemon-crash",
-            "A new sanlock joins at once, and so frees the leases of programs that work on until the watchdog \
-             resets the host.",
+            "A restarted sanlock joins at once, which frees the leases of programs that keep running until the \
+             watchdog resets the host.",
             &[RESTART, SAME_NAME],
         )
     },
@@ -398,8 +398,8 @@ pub static ALL: &[Finding] = &[
         ..owners(
             Debatable,
             "client-hangs-up-and-lives-on",
-            "sanlock takes a closed connection for a dead program, and releases its lease.",
-            &[Circumstance("hang-up", "a program that closes its connection and works on")],
+            "sanlock mistakes a closed connection for a dead program, and releases its lease.",
+            &[Circumstance("hang-up", "a program that closes its connection and keeps running")],
         )
     },
     Finding {
@@ -436,7 +436,7 @@ pub static ALL: &[Finding] = &[
         ..owners(
             Debatable,
             "late-mark-between-two-scans",
-            "A host waits for a silent owner only by the io_timeout of the owner's old record. The scenario's \
+            "A host computes its wait for a silent owner from the io_timeout in the owner's old record. The scenario's \
              late dead mark is not needed for that.",
             &[
                 Timeout,
@@ -479,7 +479,7 @@ pub static ALL: &[Finding] = &[
             Overridden,
             "lvm-storage-lost-dropped",
             "A host that has lost its storage is not reset, and writes again when the storage returns. A host \
-             with storage writes on.",
+             with storage keeps writing.",
             &[Override("drop-group", "the locks are dropped while a volume is active")],
         )
     },
@@ -501,8 +501,8 @@ pub static ALL: &[Finding] = &[
     Finding {
         cluster: &[NEWEST_LVM],
         rests_on: RestsOn::Fencing,
-        prevention: "An array that keeps them, as [set-up-fencing](../reference/lvm-procedures.md#set-up-fencing) \
-            asks, and a reboot of each fenced host.",
+        prevention: "An array that keeps its keys, as [set-up-fencing](../reference/lvm-procedures.md#set-up-fencing) \
+            requires, and a reboot of each fenced host.",
         ..writers(
             Overridden,
             "lvm-fenced-keys-forgotten",
@@ -513,7 +513,7 @@ pub static ALL: &[Finding] = &[
     owners(
         Overridden,
         "host-id-expires-without-timeout",
-        "A host joins with the host id of a silent host, whose programs work on.",
+        "A host joins with the host id of a silent host, whose programs keep running.",
         &[NoTimeout, NO_WATCHDOG, DuplicateHostId, OUTAGE],
     ),
     Finding {

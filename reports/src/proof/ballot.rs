@@ -18,12 +18,12 @@ const FAULTS: [&str; 9] = [
     "checksum errors",
 ];
 const ASSUMPTIONS: [&str; 6] = [
-    "no living host is taken for dead, and each join gets a new generation",
-    "a torn or damaged record is old, new or fails its checksum, and never looks unwritten",
-    "the lease starts newly initialised, and no other program writes to it or to the host ids",
-    "no write lands after its answer or its host's rejoin",
+    "no live host is considered dead, and each join gets a new generation",
+    "a torn or damaged record reads as the old value, the new value or a checksum error, never as blank",
+    "the lease is freshly initialised, and no other program writes to it or to the host ids",
+    "a write never lands after it was reported as done or failed, or after its host has rejoined",
     "clients only acquire and release",
-    "the engine only compares and advances its counters, and ignores what the abstraction omits",
+    "the lease code only compares and increases its counters, and depends on nothing that the abstraction omits",
 ];
 const NOT_COVERED: [&str; 7] = [
     "clocks",
@@ -115,21 +115,23 @@ impl BallotReport {
         match self.result {
             BallotResult::NotTried => format!("The proof was not tried: {reason}.\n"),
             BallotResult::NotProved if self.failed_step.is_some() => {
-                format!("Not proved: {reason}. That step is abstract, so it is no counterexample by itself.\n")
+                format!("Not proved: {reason}. That step is abstract, so it is not itself a counterexample.\n")
             }
             BallotResult::NotProved => format!("Not proved: {reason}.\n"),
             BallotResult::NoViolation => {
                 let hosts: Vec<_> =
                     self.hosts.iter().map(|it| format!("{} (id {})", shown(&it.label), it.host_id)).collect();
                 format!(
-                    "No violation in an abstract search of the hosts {} ({}; {}). It covers one classic exclusive lease after any \
-                     number of requests, {}. This is not a proof: the search may omit inputs that a real engine can get.\n\
-                     Assumed: {}.\nNot covered by that search: {}.\n",
-                    hosts.join(", "),
+                    "An abstract search of hosts {} found no violation of {} in {}. It covers one exclusive Disk Paxos lease, with \
+                     any number of requests, {}. This is not a proof: the abstraction may omit inputs that the lease \
+                     code can actually receive.\n\
+                     Assumed:\n  -  {}.\n\
+                     Not covered by that search: {}.\n",
+                    listed(&hosts.iter().map(String::as_str).collect::<Vec<_>>()),
                     self.invariants.join(", "),
-                    counted(self.views, "view"),
+                    counted(self.views, "abstract state"),
                     listed(self.faults),
-                    self.assumptions.join("; "),
+                    self.assumptions.join(";\n  -  "),
                     listed(self.not_covered),
                 )
             }

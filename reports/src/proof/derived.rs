@@ -47,7 +47,7 @@ impl Relation {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 #[non_exhaustive]
 pub struct WorldSearch {
-    world: String,
+    pub(super) world: String,
     kind: &'static str,
     pub extent: WorldExtent,
     states: u64,
@@ -76,10 +76,10 @@ impl WorldSearch {
     ) -> WorldSearch {
         let [owner, other] = [0, 1].map(|host| shown(&world.hosts[host].label));
         let mut world = match shape {
-            WorldShape::Calm => "2 hosts keep asking, without any fault".to_owned(),
-            WorldShape::Pair(1) => "2 hosts ask once".to_owned(),
-            WorldShape::Pair(_) => "2 hosts ask twice".to_owned(),
-            WorldShape::Three => "3 hosts ask once, with at most 1 interruption".to_owned(),
+            WorldShape::Calm => "2 hosts keep contending, without faults".to_owned(),
+            WorldShape::Pair(1) => "2 hosts contend once".to_owned(),
+            WorldShape::Pair(_) => "2 hosts contend twice".to_owned(),
+            WorldShape::Three => "3 hosts contend once, with at most 1 interruption".to_owned(),
             WorldShape::Takeover(_) => format!("{other} takes over from {owner}"),
             WorldShape::Contender { is_slowest, .. } => {
                 let (shared, rejoins) = world.contender().map_or((false, false), |it| (it.shared, it.rejoins));
@@ -96,7 +96,7 @@ impl WorldSearch {
             WorldShape::Cluster => "the manager restarts a VM without a lease".to_owned(),
             WorldShape::Pool => "the pool manager adds and removes leases".to_owned(),
             WorldShape::Lvm => format!("{} hosts use a volume group", world.hosts.len()),
-            _ => format!("{} hosts ask 3 times, on random walks", world.hosts.len()),
+            _ => format!("{} hosts contend 3 times, on random walks", world.hosts.len()),
         };
         if shape.kind().has_time() {
             let _ = write!(world, ", in steps of {tick} s");
@@ -123,12 +123,14 @@ impl WorldSearch {
             WorldExtent::Complete => "complete",
             WorldExtent::Bounded => "bounded",
             WorldExtent::Sampled => "sampled",
-            WorldExtent::Violated => property.as_deref().unwrap_or_default(),
+            WorldExtent::Violated => "violated",
         };
-        let only = only.filter(|_| property.is_none()).map(|rule| format!(", only for {rule}")).unwrap_or_default();
+        let found = property.as_ref().map(|id| format!("{id}, after ")).unwrap_or_default();
+        let only =
+            only.filter(|_| property.is_none()).map(|rule| format!(", checking only {rule}")).unwrap_or_default();
         let own = if *checker == Checker::Stateright { "" } else { ", by leaselab's own checker" };
         let other = if *cause == Some(Relation::Other) { ", not the expected one" } else { "" };
-        format!("  {extent:<9} {world} ({}{only}{own}{other})\n", counted(*states, "state"))
+        format!("  {extent:<9} {world} ({found}{}{only}{own}{other})\n", counted(*states, "state"))
     }
 }
 
@@ -205,12 +207,12 @@ impl Derivation {
     pub(super) fn path_line(&self) -> String {
         match self.path_needs.as_deref() {
             Some([]) => {
-                "The counterexample has no kind of fault and no slower I/O than the file allows. But it chooses the \
-                         host and moment of each fault and request, so `simulate` may rarely or never draw it.\n"
+                "The counterexample stays within the file's fault types and I/O delays. But it picks the host and \
+                 time of each fault and request, so `simulate` may rarely or never hit it.\n"
                     .to_owned()
             }
             Some(more) => format!(
-                "The counterexample needs more than the file allows, so `simulate` cannot draw it: {}.\n",
+                "`simulate` cannot hit this counterexample, which needs more than the file allows: {}.\n",
                 more.join("; ")
             ),
             None => String::new(),
@@ -231,19 +233,23 @@ impl Derivation {
         let causes = self
             .expected_causes
             .as_ref()
-            .map(|causes| if causes.is_empty() { "no known bug".to_owned() } else { causes.join(", ") });
+            .map(|causes| if causes.is_empty() { "none".to_owned() } else { causes.join(", ") });
         match (deciding.cause, causes) {
             (Some(Relation::Own), Some(causes)) => {
-                _ = writeln!(text, "This is the split brain that the file expects (cause: {causes}).")
+                _ = writeln!(text, "This is the split brain that the file expects (known bugs behind it: {causes}).")
             }
             (Some(Relation::Drawn), _) => {
-                text += "The bugs behind this also give the file a split brain in the simulator.\n"
+                text += "The same bugs also cause a split brain when the file is simulated.\n"
             }
             (Some(Relation::Invariant), _) => {
-                text += "The simulator shows no split brain in this file, so it accepts this one by its invariant.\n"
+                text += "Simulation found no split brain to compare with, so this one passes because the file lists \
+                 its invariant.\n"
             }
             (Some(Relation::Other), Some(causes)) => {
-                _ = writeln!(text, "This is another split brain than the file expects (cause of that one: {causes}).")
+                _ = writeln!(
+                    text,
+                    "This split brain differs from the expected one (known bugs behind that one: {causes})."
+                )
             }
             (Some(Relation::Other), None) => {
                 text += "Nothing shows that this is the split brain that the file expects.\n"
@@ -251,8 +257,8 @@ impl Derivation {
             _ => {}
         }
         if deciding.has_other_fixes {
-            text +=
-                "A second split brain has a shorter counterexample, so this search has fixed all other known bugs.\n";
+            text += "This search ran with all other known bugs fixed, because a different split brain has a shorter \
+                 counterexample.\n";
         }
         if !self.not_found.is_empty() {
             let _ = writeln!(
@@ -262,12 +268,11 @@ impl Derivation {
             );
         }
         if self.has_race_without_faults {
-            let which = if deciding.shape == WorldShape::Calm {
-                "This race"
+            text += if deciding.shape == WorldShape::Calm {
+                "This race occurs even without faults, so your file does not cause it.\n"
             } else {
-                "This release also has a race in its ballots that"
+                "The search also found a ballot race that occurs even without faults.\n"
             };
-            let _ = writeln!(text, "{which} needs no fault, and is independent of the file.");
         }
         text
     }
@@ -276,18 +281,20 @@ impl Derivation {
     pub fn warnings(&self) -> String {
         let (command, mut text) = (&self.command, String::new());
         if !self.unused.is_empty() {
-            let _ = writeln!(text, "No world uses these parts of the file: {}.", self.unused.join("; "));
+            // Unquoted, a key such as `[run] heal` reads as prose.
+            let quoted = |part: &String| if part.starts_with('[') { format!("`{part}`") } else { part.clone() };
+            let parts: Vec<_> = self.unused.iter().map(quoted).collect();
+            let _ = writeln!(text, "The model checker ignores these parts of the file: {}.", parts.join("; "));
         }
         if let Some(BeyondFile { property, needs, short }) = &self.beyond_file {
             let needs = needs.join("; ");
-            let _ =
-                writeln!(text, "Warning: {property} ({short}) is violated with more than the file allows: {needs}.");
+            let _ = writeln!(text, "Warning: {property} ({short}) is violated beyond the file's limits: {needs}.");
             let _ = writeln!(text, "To see that counterexample: {command} --beyond-file");
         }
         if self.has_unproved_timeouts {
             text += "Warning: a takeover was only sampled, so nothing is proved about the file's timeouts.\n";
             if !command.contains(" --exhaustive") {
-                let _ = writeln!(text, "To search it to its end: {command} --exhaustive");
+                let _ = writeln!(text, "To search it completely: {command} --exhaustive");
             }
         }
         if let Some(warning) = &self.unsafe_settings {

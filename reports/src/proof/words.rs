@@ -14,12 +14,12 @@ impl Proof {
 
     /// Says who has found a violation, in how many `states`, and within which bounds.
     pub fn finder_lines(&self, states: u64) -> String {
-        let bounds = format!("Bounds of this counterexample's world. {}\n", self.cluster);
+        let bounds = format!("Bounds of the search. {}\n", self.cluster);
         if let Some(derived) = &self.derived {
             return [derived.table(), bounds, derived.path_line(), derived.warnings()].concat();
         }
         let (checker, states) = (self.checker_as_subject(), text::number::counted(states, "state"));
-        format!("{checker} has found this counterexample in {states}, checking {}.\n{bounds}", self.rules.join(", "))
+        format!("{checker} found this counterexample after {states}, checking {}.\n{bounds}", self.rules.join(", "))
     }
 
     /// Returns what must follow the headline at once.
@@ -46,25 +46,26 @@ impl Proof {
 
     fn method(&self) -> String {
         if let Some(derived) = &self.derived {
-            return format!("{}The rest is about one of these worlds. {}\n", derived.table(), self.cluster);
+            let world = &derived.searches[derived.deciding].world;
+            return format!("{}Details of \"{world}\": {}\n", derived.table(), self.cluster);
         }
         let extent = match (self.is_proved, self.has_few_orders) {
-            (true, false) => "every possible order",
-            (true, true) => "a bounded set of orders",
-            (false, _) => "many orders",
+            (true, false) => "every interleaving",
+            (true, true) => "a bounded set of interleavings",
+            (false, _) => "many interleavings",
         };
-        format!("{} has tried {extent} of events. {}\n", self.checker_as_subject(), self.cluster)
+        format!("{} explored {extent}. {}\n", self.checker_as_subject(), self.cluster)
     }
 
     fn rules_text(&self, in_full: bool) -> String {
         let properties = self.properties();
         if properties.is_empty() {
-            return "The search has looked only for internal errors of the lease code.\n".to_owned();
+            return "The search looked only for internal errors in the lease code.\n".to_owned();
         }
         let claim = match (self.is_proved, self.has_few_orders) {
-            (true, true) => "These rules hold within that bound",
-            (true, false) => "That proves these rules for this world",
-            (false, _) => "That is no proof. It has only found no case that breaks these rules",
+            (true, true) => "These invariants hold within that bound",
+            (true, false) => "The search of this world was exhaustive, and proves",
+            (false, _) => "This is not a proof. The search merely found no violation of",
         };
         if !in_full {
             return format!("{claim}: {}.\n", self.rules.join(", "));
@@ -82,7 +83,7 @@ impl Proof {
             self.left_out.iter().partition(|words| IoFault::ALL.iter().any(|fault| fault.words() == **words));
         let left_out = match of_io[..] {
             [first, _, _, ..] if !in_full => {
-                format!("{}; {} faults of I/O that --verbose lists, such as {first}", others.join("; "), of_io.len())
+                format!("{}; {} I/O faults, such as {first} (see --verbose)", others.join("; "), of_io.len())
             }
             _ => self.left_out.join("; "),
         };
@@ -99,7 +100,7 @@ impl Proof {
             return String::new();
         }
         let subject = if self.ballot.is_some() { "This result" } else { "The proof" };
-        let mut text = format!("{subject} is not about a sanlock that you can install.\n");
+        let mut text = format!("{subject} does not apply to any released sanlock.\n");
         for release in &self.releases {
             let _ =
                 writeln!(text, "The model of sanlock {} {}:\n  {}", release.version, release.result(), release.command);
@@ -114,11 +115,11 @@ fn promise(property: Property) -> &'static str {
     match property {
         Property::Exclusion => "Two hosts never hold the lease at once, unless both share it on purpose.",
         Property::Agreement => "sanlock numbers the grants of a lease, and never gives out one number twice.",
-        Property::Durable => "When a host gets the lease, the disk names that host as its owner.",
+        Property::Durable => "When a host acquires the lease, the disk names that host as its owner.",
         Property::HostId => "Two hosts never own the same host id (a slot on the lease disk) at once.",
         Property::Deadline => "A host that no longer renews its leases stops using them before others may take them.",
         Property::Generations => "When a host leaves the cluster and joins it again, the others can tell that it has.",
-        Property::PoolManager => "Only the host that became the SPM last changes oVirt's records about the storage.",
+        Property::PoolManager => "Only the most recent SPM changes oVirt's records about the storage.",
         Property::Xlease => "Each VM's lease is at the place that oVirt has noted for it, and no other lease is there.",
         other => other.title(),
     }

@@ -4,7 +4,7 @@
 
 use super::{CampaignVerdict, CheckResult, Counts, Guided, ViolatedProperty, WitnessAdvice, described};
 use crate::confidence::Share;
-use crate::verdict::{CampaignFacts, published, reason_of_gaps};
+use crate::verdict::{CampaignFacts, is_split_brain, is_user_failure, published, reason_of_gaps};
 use model::history::Property;
 use model::{Instant, Limits};
 use scenarios::{Evidence, Expected, Gaps, Policy, ProfileName, Reach, Ruling, Violations, Witness, judge};
@@ -115,7 +115,7 @@ impl CampaignFacts<'_> {
         let (expected, expected_properties) = expected_result(campaign.expected);
         let violations = [&campaign.breaches[..], &self.further].concat();
         let has_own_failure = violations.iter().any(ViolatedProperty::is_own_failure);
-        let refused = self.refused.iter().find(|found| found.is_split_brain() && !has_own_failure);
+        let refused = self.refused.iter().find(|found| is_split_brain(found) && !has_own_failure);
         let (described, doubt) = match ruling {
             Ruling::NotExercised => (None, gaps.doubts.first()),
             _ if refused.is_some() => (refused, None),
@@ -161,7 +161,7 @@ impl CampaignFacts<'_> {
         let is_unnamed = |found: &ViolatedProperty| self.is_unexpected(found);
         // The exit status of released versions follows the first violation, unless the file names its profile.
         let counts = |found: &ViolatedProperty| {
-            found.is_own_failure() || found.is_of_user() || self.names_profile && is_unnamed(found)
+            found.is_own_failure() || is_user_failure(found) || self.names_profile && is_unnamed(found)
         };
         if campaign.breaches.iter().any(is_unnamed) || self.further.iter().any(counts) || !self.refused.is_empty() {
             Violations::Unexpected

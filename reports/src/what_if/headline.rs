@@ -95,7 +95,7 @@ impl Comparison {
                 }
             }
             (None, None) if !self.columns.iter().any(Column::is_tested) => {
-                "No setting is the best, because the runs have tested none".to_owned()
+                "No setting is the best, because the runs tested none of them".to_owned()
             }
             (None, None) if matches!(self.decide(), Decision::Trade) => {
                 let things = if self.has_volumes || self.has_machines { things } else { "leases" };
@@ -147,16 +147,16 @@ impl Comparison {
             sentences.push("The limits are the file's `never` and `max_downtime`.");
         }
         if self.columns.iter().any(Column::is_present) {
-            sentences.push("The column \"as it is\" has the scenario's own settings.");
+            sentences.push("The column \"as it is\" uses the scenario's own settings.");
         }
         if self.columns.iter().any(|column| column.two_owners_seconds.value > 0.0) {
-            sentences.push("Split brain per run is the time in which two hosts own one lease.");
+            sentences.push("Split brain per run is the time during which two hosts own one lease.");
         }
         if self.columns.iter().any(|column| self.adopts_in_vain(column)) {
             sentences.push("Adoption means that a new lvmlockd takes over the locks of one that has crashed.");
         }
         if self.columns.iter().any(|column| self.gives_up_timeout(column)) {
-            sentences.push("Fencing means to cut a host off from the storage.");
+            sentences.push("Fencing means cutting a host off from the storage.");
         }
         sentences
     }
@@ -172,11 +172,11 @@ impl Comparison {
             (None, Some(best)) if best.is_present() => "These runs give no reason for a change.".to_owned(),
             (None, Some(best)) => {
                 format!(
-                    "{} is best for this failure. Before you choose it, try it in the others that you fear.",
+                    "{} is best for this failure. Before you choose it, test it against other likely failures.",
                     best.settings
                 )
             }
-            (None, None) => "Do not choose a setting by these runs alone: none is clearly the best.".to_owned(),
+            (None, None) => "Do not choose a setting from these runs alone: none is clearly the best.".to_owned(),
         };
         for column in self.columns.iter().filter(|column| !column.is_present() && self.has_more_split_brain(column)) {
             text += &format!(" These runs speak against {}: it had more split brain.", column.settings);

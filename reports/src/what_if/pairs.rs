@@ -79,7 +79,7 @@ impl Kind {
         match self {
             Kind::TwoOwnersSeconds => shorter("time with two owners"),
             Kind::SplitBrains => fewer("has", "split brains"),
-            Kind::BreaksLimits => fewer("breaks the scenario's limits in", "runs"),
+            Kind::BreaksLimits => fewer("exceeds the scenario's limits in", "runs"),
             Kind::Resets => fewer("resets", "hosts"),
             Kind::Killed => fewer("kills", things),
             Kind::LostLeases => fewer("loses", "leases"),
@@ -346,7 +346,7 @@ impl Comparison {
             }
         }
         let [one, other] = [one, other].map(|index| self.columns[index].name_within());
-        (!sides.is_empty()).then(|| format!("With {one} in place of {other}, {}.", sides.join("; but ")))
+        (!sides.is_empty()).then(|| format!("With {one} instead of {other}, {}.", sides.join("; but ")))
     }
 }
 

@@ -51,7 +51,7 @@ pub struct SweptFile {
 impl SweptFile {
     /// `comparison` has a column for each good point, because only those values are candidates.
     pub fn new(scenario: &Scenario, comparison: &Comparison) -> SweptFile {
-        let one_moment = moments::why_only_one(scenario).map(|why| format!("Only one moment was tried: {why}."));
+        let one_moment = moments::why_only_one(scenario).map(|why| format!("Only one fault timing was tested: {why}."));
         let warnings = comparison.warnings.iter().cloned().chain(one_moment).chain(comparison.cautions());
         SweptFile {
             scenario: comparison.scenario.clone(),

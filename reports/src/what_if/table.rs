@@ -17,10 +17,7 @@ impl Comparison {
     /// Says what was run, and explains the words and the intervals of the table.
     pub fn caption(&self) -> String {
         let terms = self.terms().join(" ");
-        format!(
-            "{} {terms} In brackets is the range in which the true figure lies, with 95 % confidence.",
-            self.introduction()
-        )
+        format!("{} {terms} Brackets show 95 % confidence intervals.", self.introduction())
     }
 
     /// Says what was run.
@@ -35,12 +32,12 @@ impl Comparison {
             _ => format!("--profile {}", self.profile),
         };
         let (scenario, runs) = (&self.scenario, counted(self.runs, "run"));
-        let mut text = format!("Each setting got {runs} of {scenario} with {sanlock}.");
+        let mut text = format!("Each setting had {runs} of {scenario} with {sanlock}.");
         if self.columns.iter().any(|column| column.lost_leases_at_logged_moment.is_some()) {
-            text += " The outage is as long as the logged one. Except in the row for the logged moment, it begins at \
-                     a random moment, since its timing matters. What people did afterwards is left out.";
+            text += " The outage is as long as the logged one. Its timing matters, so it starts at a random time, \
+                     except in the row for the logged moment. Later operator actions are left out.";
         } else if self.draws_moment {
-            text += " Each run moves the outage to a new moment.";
+            text += " The outage's start time varies by run.";
         }
         if self.columns.iter().any(|column| column.still_down.value > 0.0) {
             let end = if self.has_volumes { "a host had the volume active again" } else { "the restart" };
@@ -122,9 +119,9 @@ impl Comparison {
     /// Names the harms that no run had with any setting, in a sentence. The table leaves them out. `None`: there are
     /// none.
     pub fn never(&self) -> Option<String> {
-        let reset: (&str, Measure) = ("a reset of a host", |column| Some(column.resets));
+        let reset: (&str, Measure) = ("a host reset", |column| Some(column.resets));
         let harms: Vec<(&str, Measure)> = if self.has_volumes {
-            vec![reset, ("two hosts that wrote to one volume", |column| Some(column.split_brains))]
+            vec![reset, ("two hosts writing to one volume", |column| Some(column.split_brains))]
         } else {
             let kill = if self.has_machines { "a killed VM" } else { "a killed program" };
             vec![
@@ -137,7 +134,7 @@ impl Comparison {
         let absent = harms.into_iter().filter(|(_, measure)| is_absent(*measure)).map(|(words, _)| words);
         let absent = absent.collect::<Vec<_>>();
         let runs =
-            if self.columns.iter().any(|column| column.gate_has_split_brain) { "run of the table" } else { "run" };
+            if self.columns.iter().any(|column| column.gate_has_split_brain) { "run in the table" } else { "run" };
         Some(match absent.split_last()? {
             (only, []) => format!("No {runs} had {only}."),
             (last, others) => format!("No {runs} had {} or {last}.", others.join(", ")),

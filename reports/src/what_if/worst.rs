@@ -115,23 +115,23 @@ impl Comparison {
         let mut cautions = Vec::new();
         if self.columns.iter().any(|column| column.io_timeout < self.io_timeout) {
             cautions.push(format!(
-                "Do not lower the io_timeout below {} by these runs alone. Each I/O must end within it, or no host can \
-                 join, and the runs do not know the latency of your storage. `leaselab tune` reads that from the \
-                 output of the benchmark fio.",
+                "Do not lower the io_timeout below {} based on these runs alone. Each I/O must complete within it, \
+                 or no host can join, and the runs cannot know your storage's latency. `leaselab tune` reads that \
+                 from fio benchmark output.",
                 self.io_timeout
             ));
         }
         if self.columns.iter().any(|column| column.watchdog < self.watchdog) {
             cautions.push(format!(
-                "Do not lower the watchdog's timeout below {} s by these runs alone. The device must support it, and a \
-                 healthy host is then reset sooner if sanlock's watchdog daemon (wdmd) stalls.",
+                "Do not lower the watchdog's timeout below {} s based on these runs alone. The device must support \
+                 it, and a healthy host is then reset sooner if sanlock's watchdog daemon (wdmd) stalls.",
                 self.watchdog
             ));
         }
         if self.columns.iter().any(|column| self.needs_newer_sanlock(column)) {
             cautions.push(format!(
-                "The real sanlock 3.8.5 works only with a watchdog timeout of {FIXED_WATCHDOG} s. Another one needs a \
-                 release that has watchdog_fire_timeout in sanlock.conf, and must be the same on all hosts."
+                "The real sanlock 3.8.5 works only with a watchdog timeout of {FIXED_WATCHDOG} s. Any other value \
+                 needs a release that has watchdog_fire_timeout in sanlock.conf, and must be the same on all hosts."
             ));
         }
         if self.columns.iter().any(|column| column.watchdog != self.watchdog) {

@@ -96,6 +96,23 @@ impl Acceptance {
         self.is_strict && !is_accepted
     }
 
+    /// Whether a limit on harm can still fail a run.
+    pub fn forbids_harm(&self, scenario: &Scenario) -> bool {
+        let forbidden = scenario.forbidden();
+        let limits = [
+            (forbidden.kill, Symptom::ForbiddenKill),
+            (forbidden.reset, Symptom::ForbiddenReset),
+            (forbidden.failed_write, Symptom::ForbiddenFailedWrite),
+            (forbidden.downtime_micros_max.is_some(), Symptom::ForbiddenDowntime),
+        ];
+        limits.into_iter().any(|(is_set, symptom)| is_set && !self.accepts(symptom, &[]))
+    }
+
+    /// Whether a split brain passes only with one of [`Acceptance::bugs`], even if there is none.
+    pub fn lists_causes(&self) -> bool {
+        self.record.causes.is_some_and(|causes| causes != Causes::Any)
+    }
+
     /// Returns the known bugs of which each accepted split brain must need one. Empty: the file lists none.
     pub fn bugs(&self) -> Vec<&'static str> {
         self.record.causes.map_or(Vec::new(), Causes::bugs)

@@ -30,7 +30,7 @@ pub fn text_accepting(
     let (text, value) = (&scenario.text, expectation_text(expected, accepted));
     let file = DeTable::parse(text).expect("the text was read before").into_inner();
     let line_end = if text.contains("\r\n") { "\r\n" } else { "\n" };
-    let remark = if expected.witnesses().is_empty() { "" } else { "  # each rule with a seed that violates it" };
+    let remark = if expected.witnesses().is_empty() { "" } else { "  # each invariant with a seed that violates it" };
     let added = format!("{profile} = {value}{remark}");
     let other_notation = |at: usize, wanted: String| BadScenario {
         file: scenario.file.clone(),

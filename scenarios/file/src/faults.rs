@@ -116,7 +116,7 @@ faults! {
     CutOne = "cut", Timed, Within, lasts: Range::secs(5, 200);
     /// The paths of all hosts hang for `lasts`.
     CutAll = "cut-all", Timed, Within, lasts: Range::secs(5, 200);
-    /// The path of one host answers every I/O with an error for `lasts`.
+    /// The path of one host fails every I/O for `lasts`.
     PathFails = "path-fails", Timed, Within, lasts: Range::secs(5, 200);
     /// A host loses power, or its kernel panics. It boots after `lasts`.
     PowerLoss = "power-loss", Timed, Within, lasts: Range::secs(20, 300);
@@ -143,7 +143,7 @@ faults! {
     GhostLands = "ghost-lands", Ghost, Within, lasts: Range::secs(0, 200);
     /// A client closes its connection, but continues to use what it holds for `lasts`.
     HangUp = "hang-up", Client, Within, lasts: Range::secs(1, 200);
-    /// A client exits while it waits for an answer.
+    /// A client exits while it waits for a reply.
     ExitMidRequest = "exit-mid-request", Client, Within;
     /// A client exits without releasing what it holds.
     ExitHolding = "exit-holding", Client, Within;
@@ -161,7 +161,7 @@ faults! {
     TornInside = "torn-inside", Io, OfDisk, lasts: Range::millis(1, 30_000);
     /// From now on, a host reads and writes its own copy of the disk.
     SplitDisk = "split", Timed, Beyond;
-    /// A disk gets back the content that it had `lasts` ago.
+    /// A disk reverts to the content that it had `lasts` ago.
     Rollback = "rollback", Timed, Beyond, lasts: Range::secs(1, 120);
     /// A host's clock jumps forward by `lasts`.
     ClockJump = "jump-clock", Timed, Beyond, lasts: Range::secs(1, 200);
@@ -174,7 +174,7 @@ faults! {
     ReadsFail = "reads-fail", Timed, Within, lasts: Range::secs(5, 200);
     /// Every write of one host's sanlock fails for `lasts`. Its reads work, and so does the I/O of VMs and volumes.
     WritesFail = "writes-fail", Timed, Within, lasts: Range::secs(5, 200);
-    /// A client sends bytes that are no valid message, and continues to run.
+    /// A client sends bytes that are not a valid message, and continues to run.
     Garbage = "garbage", Client, Within;
     /// One bit of a record in use flips on the medium.
     Decay = "decay", Timed, Beyond;
@@ -199,7 +199,7 @@ faults! {
     Confirm = "confirm-rebooted", Timed, Within, needs: Vms;
     /// The process of a VM crashes.
     CrashVm = "crash-vm", Timed, Within, needs: Vms;
-    /// A VM moves to another host. The last answer may be lost.
+    /// A VM moves to another host. The last reply may be lost.
     MigrateVm = "migrate-vm", Timed, Within, needs: Vms, lasts: Range::secs(5, 30);
     /// A person suspends a VM, and resumes it after `lasts`.
     SuspendVm = "suspend-vm", Timed, Within, needs: Vms, lasts: Range::secs(5, 200);
@@ -211,7 +211,7 @@ faults! {
     RepeatOrders = "repeat-orders", Timed, Within, needs: Vms, lasts: Range::secs(5, 200);
     /// What a host reports to the manager at this moment arrives again after `lasts`.
     RepeatReport = "repeat-report", Timed, Within, needs: Vms, lasts: Range::secs(3_600, 3_600);
-    /// A compare-and-write lands, but is never answered, so its host aborts it.
+    /// A compare-and-write lands, but never completes, so its host aborts it.
     CawUnanswered = "caw-unanswered", Io, OfDisk, needs: Caw;
     /// A compare-and-write never reaches the disk, so its host aborts it.
     CawLost = "caw-lost", Io, OfDisk, needs: Caw;

@@ -12,7 +12,7 @@
 #![allow(missing_docs)]
 
 pub mod acceptance;
-pub mod accepted;
+mod accepted;
 pub mod behaviours;
 pub mod capability;
 pub mod catalogue;

@@ -19,6 +19,11 @@ pub fn is_changed(scenario: &Scenario) -> bool {
     extras_of(scenario).is_changed
 }
 
+/// Whether a scenario is about the user's hosts: it is their own file, or has their settings.
+pub fn is_of_user(scenario: &Scenario) -> bool {
+    is_own(scenario) || is_changed(scenario)
+}
+
 /// Whether a scenario to simulate is a generated one, or their template.
 pub fn is_generated(scenario: &Scenario) -> bool {
     provenance(scenario) == Provenance::Generated && scenario.check.is_none()

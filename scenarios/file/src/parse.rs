@@ -198,7 +198,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         return Err(reader.error(0, "[check]", expected, "them"));
     }
     if has_check && reader.has("record") {
-        return Err(reader.error(0, "[[record]]", "none in a world that is decided completely", "one"));
+        return Err(reader.error(0, "[[record]]", "none in a world that is searched exhaustively", "one"));
     }
     let leases = areas::resource_names(&lockspaces, &resources);
     let records = reader.array("record", |_, table| RecordPlan::read(table, &lockspaces, &resources, &leases))?;
@@ -210,7 +210,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         extras.asks_on_registered = connection.map_or(!lvm.is_empty(), |found| found.value);
         extras.waits_until_listed = table.flag("waits_until_listed")?;
         if extras.waits_until_listed && (has_vms || !lvm.is_empty()) {
-            let expected = "a file without [[vm]] and [[volume_group]], for only plain processes wait so";
+            let expected = "a file without [[vm]] and [[volume_group]], since only plain processes can wait";
             return Err(table.error(table.at(), "waits_until_listed", expected, "one with them"));
         }
         read_workload(table, has_vms, !lvm.is_empty())
@@ -288,7 +288,7 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
         let sanlock_5_1 = expect.sanlock_5_1.as_ref().unwrap_or(&expect.sanlock);
         let results = [&expect.sanlock, sanlock_5_1, &expect.hardened, &expect.without_leases];
         if check.states.is_none() && results.contains(&&Expected::HoldsWithinBound) {
-            let expected = "states = N, for \"holds within the bound\" is expected";
+            let expected = "states = N, because \"holds within the bound\" is expected";
             return Err(reader.error(*at, "[check]", expected, "no bound"));
         }
     }
@@ -488,7 +488,7 @@ fn read_fault_wish(table: &mut Reader<'_>, fault: Fault, labels: &Names<'_>) -> 
     };
     // Only `every` can be zero here, because the bounds of `one_in` begin at 1.
     if let Some(Located { value: Range { low: 0, .. }, at }) = rate {
-        return Err(table.error(at, "every", "more than nothing", "zero"));
+        return Err(table.error(at, "every", "more than zero", "zero"));
     }
     let lasts = table.durations("lasts")?.map_or(fault.usual_length(), |found| found.value);
     let profiles = ProfileName::ALL.map(|profile| (profile.id(), profile));
@@ -496,7 +496,7 @@ fn read_fault_wish(table: &mut Reader<'_>, fault: Fault, labels: &Names<'_>) -> 
     // an advantage.
     let only = if table.has("only") { table.word("only", &profiles)? } else { None };
     if let Some(only) = &only {
-        table.remark_at(only.at, format!("only: the fault does not strike other engines than {}", only.value));
+        table.remark_at(only.at, format!("only: the fault affects only {}", only.value));
     }
     let only = only.map(|found| found.value);
     let mut affected = HostSet::ALL;

@@ -166,7 +166,7 @@ impl<'a> Reader<'a> {
             let strange = source.text.get(at..).and_then(|rest| rest.chars().next());
             let strange = strange.filter(|char| !char.is_ascii());
             let strange = strange.map(|char| format!(" at {char:?} (U+{:04X})", u32::from(char))).unwrap_or_default();
-            source.error_at(at, format!("expected TOML, found a mistake{strange}: {message}"))
+            source.error_at(at, format!("expected TOML, found a syntax error{strange}: {message}"))
         })?;
         // The top-level table has no title, and begins with the file.
         Ok(Reader::new(source, String::new(), Some(""), 0, document))
@@ -382,7 +382,7 @@ impl<'a> Reader<'a> {
             DeValue::String(text) => Ok(Some(Located { value: text.clone().into_owned(), at })),
             // Its words are numbers.
             DeValue::Integer(number) if key == "sector" => Ok(Some(Located { value: number.to_string(), at })),
-            other => Err(self.error(at, key, "a text in quotes", describe_value(other))),
+            other => Err(self.error(at, key, "a quoted string", describe_value(other))),
         }
     }
 
@@ -475,14 +475,14 @@ impl<'a> Reader<'a> {
     pub(crate) fn texts(&mut self, key: &'static str) -> Read<Option<Vec<Located<String>>>> {
         let Some((_, value)) = self.take(key) else { return Ok(None) };
         let DeValue::Array(items) = value.get_ref() else {
-            return Err(self.error(value.span().start, key, "a list of texts", describe_value(value.get_ref())));
+            return Err(self.error(value.span().start, key, "a list of strings", describe_value(value.get_ref())));
         };
         let mut texts = Vec::new();
         for item in items {
             let at = item.span().start;
             match item.get_ref() {
                 DeValue::String(text) => texts.push(Located { value: text.clone().into_owned(), at }),
-                other => return Err(self.error(at, key, "a list of texts", describe_value(other))),
+                other => return Err(self.error(at, key, "a list of strings", describe_value(other))),
             }
         }
         Ok(Some(texts))
@@ -549,7 +549,7 @@ impl<'a> Reader<'a> {
             DeValue::String(text) => match parse_range(text, |part| part.replace('_', "").parse().ok()) {
                 Ok(range) => range,
                 Err(RangeError::Backwards) => {
-                    return Err(self.error(at, key, "a range that runs upwards", quoted(text)));
+                    return Err(self.error(at, key, "an ascending range", quoted(text)));
                 }
                 Err(RangeError::Unreadable) => return Err(error(self, &quoted(text))),
             },
@@ -717,7 +717,7 @@ impl<'a> Reader<'a> {
         };
         let expected = match read {
             Ok(value) => return Ok(Some(Located { value, at })),
-            Err(DurationError::Backwards) => "a range that runs upwards".to_owned(),
+            Err(DurationError::Backwards) => "an ascending range".to_owned(),
             Err(DurationError::TooLong) => "at most 1000000 s (11 days)".to_owned(),
             Err(DurationError::Unitless) => {
                 format!("a duration with its unit, such as \"{}s\"", found.trim_matches('"'))

@@ -684,6 +684,11 @@ pub fn has_caw_by_default(scenario: &Scenario, profile: ProfileName) -> bool {
         && !scenario.hosts.iter().any(is_old)
 }
 
+/// Returns what a host runs if its scenario runs under `profile`.
+pub fn profile_of_host(host: &HostPlan, profile: ProfileName) -> ProfileName {
+    host.profile.or(host.release.filter(|_| profile.is_sanlock())).unwrap_or(profile)
+}
+
 #[inline]
 pub fn extras_of(scenario: &Scenario) -> &Extras {
     &scenario.manager.settings.extras

@@ -270,7 +270,7 @@ pub(crate) fn read_storages(
     let mut storages = reader.array("storage", |index, table| {
         let name = table.text("name")?.map_or_else(|| format!("SD{}", index + 1), |found| found.value);
         if !names.insert(name.clone()) {
-            return Err(table.error(table.at(), "name", "a name of its own", format!("{name:?} again")));
+            return Err(table.error(table.at(), "name", "a unique name", format!("{name:?} again")));
         }
         let kind = table.word_or_default("kind", &kinds)?;
         let usual_gives_up = match kind {
@@ -360,7 +360,7 @@ pub(crate) fn read_vms(
         let at = table.at();
         let name = table.name("name")?.unwrap_or_else(|| Located { value: format!("vm{}", index + 1), at });
         if !names.insert(name.value.clone()) {
-            return Err(table.error(name.at, "name", "a name of its own", format!("{:?} again", name.value)));
+            return Err(table.error(name.at, "name", "a unique name", format!("{:?} again", name.value)));
         }
         let lease = table.named("lease", leases)?.map(|found| found.value as u16);
         let resume = table.word_or_default("resume", &resumes)?;

@@ -4,21 +4,19 @@ mod ballots;
 mod cluster;
 pub(crate) mod contender;
 pub(crate) mod faults;
-mod lines;
 mod lvm;
 mod pool;
 mod read;
 mod switch;
 mod timed;
+mod words;
 
-use crate::check::CheckPlan;
 use crate::cluster::HostPlan;
 use crate::reader::{BadScenario, Reader};
 use crate::scenario::{Scenario, extras_of};
 use model::checker::contender::ContenderPlan;
 use model::checker::plan::{BallotOptions, Plan};
 use model::setup::Setup;
-use sim_disk::IoFaults;
 use std::borrow::Borrow;
 
 type Read<T> = Result<T, BadScenario>;
@@ -99,12 +97,8 @@ fn have_equal_timeouts(setup: &Setup) -> bool {
     setup.hosts.iter().all(|host| host.memberships[0].io_timeout == setup.hosts[0].memberships[0].io_timeout)
 }
 
-fn counted(count: u64, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
-}
-
 fn with_faults(subject: String, faults: &[impl Borrow<str>]) -> String {
-    if faults.is_empty() { subject } else { format!("{subject} These faults may happen: {}.", faults.join("; ")) }
+    if faults.is_empty() { subject } else { format!("{subject} Possible faults: {}.", faults.join("; ")) }
 }
 
 impl Scenario {
@@ -132,84 +126,5 @@ impl Scenario {
     #[doc(hidden)]
     pub fn ballot_options(&self) -> BallotOptions {
         extras_of(self).ballots
-    }
-
-    /// Returns what can become of an I/O in a world of ballots. Empty for all other scenarios.
-    #[doc(hidden)]
-    pub fn io_faults_of_world(&self) -> IoFaults {
-        let Some(CheckPlan { plan: Plan::Ballots(plan), .. }) = &self.check else { return IoFaults::default() };
-        let format = self.lockspaces[usize::from(self.resources[0].lockspace)].format;
-        self.ballot_options().io_faults.unwrap_or_else(|| plan.io_faults(format))
-    }
-
-    /// Describes the world as [`CheckPlan::words`] does, also that of a contender. `check` is this scenario's plan, or
-    /// a changed copy.
-    #[doc(hidden)]
-    pub fn world_words(&self, check: &CheckPlan, setup: &Setup) -> Vec<String> {
-        if let Some(plan) = self.contender() {
-            return contender::lines(plan, setup).into_iter().chain(check.bound_words()).collect();
-        }
-        let names = self.ballot_options().io_faults.map(|faults| faults.iter().map(|it| it.name()).collect::<Vec<_>>());
-        check.words(setup).into_iter().chain(names.map(|names| format!("I/O: {}", names.join(", ")))).collect()
-    }
-
-    /// Says in whole sentences what the hosts of the world do, and which faults may happen.
-    #[doc(hidden)]
-    pub fn world_sentences(&self, check: &CheckPlan, setup: &Setup) -> String {
-        let tick = self.contender().map_or(check.tick, |plan| plan.tick);
-        let (hosts, time) = (counted(setup.hosts.len() as u64, "host"), format!("Time passes in steps of {tick} s."));
-        let cluster = |rest: &str| format!("The cluster has {hosts}{rest}");
-        let with_time = |rest: &str, plan| with_faults(format!("{} {time}", cluster(rest)), &timed::faults(plan));
-        match check.plan {
-            _ if self.contender().is_some() => format!(
-                "One host owns a lease, and may renew it or fall silent. A second host wants the lease, and must tell \
-                 from the disk whether the owner is alive, although its reads can be slow. {time}"
-            ),
-            Plan::Ballots(plan) => {
-                ballots::sentences(plan, self.io_faults_of_world(), &hosts, setup.lockspaces[0].format.is_caw())
-            }
-            Plan::HostIds(plan) => with_time(". A host joins it by taking a host id, which it then renews.", plan),
-            Plan::Leases(plan) => with_time(" and one lease.", plan),
-            Plan::Machines(plan) => with_time(" and one VM with a lease. The VM can stop and move.", plan),
-            Plan::Cluster(plan) => {
-                with_faults(cluster(" and one VM without a lease, which oVirt starts."), &cluster::faults(plan))
-            }
-            Plan::Pool(plan) => {
-                let role = ". oVirt's storage pool manager (SPM), a role of one host at a time, adds and removes the \
-                            leases of VMs.";
-                with_faults(cluster(role), &pool::FAULTS.present(plan))
-            }
-            Plan::Lvm(plan) => {
-                let most = counted(plan.faults.into(), "fault");
-                let group = format!(" and a shared LVM volume group, with at most {most} in all.");
-                with_faults(cluster(&group), &lvm::FAULTS.present(plan))
-            }
-        }
-    }
-
-    /// Returns what no state of the world has, each as a part of a sentence. Empty without `[check]`.
-    #[doc(hidden)]
-    pub fn left_out_of_world(&self, setup: &Setup) -> Vec<&'static str> {
-        let Some(check) = &self.check else { return Vec::new() };
-        match (self.contender(), check.plan) {
-            (Some(plan), _) => contender::left_out(plan, setup),
-            (_, Plan::Ballots(plan)) => ballots::left_out(&plan, self.io_faults_of_world(), setup),
-            (_, Plan::HostIds(plan)) => timed::left_out(
-                plan,
-                setup,
-                &["leases and their programs", "a watchdog daemon that hangs as its host joins"],
-            ),
-            (_, Plan::Leases(plan) | Plan::Machines(plan)) => timed::left_out(
-                plan,
-                setup,
-                &[
-                    "slow I/O while a host takes a lease (that takes no time here)",
-                    "leases that hosts share on purpose",
-                ],
-            ),
-            (_, Plan::Cluster(_)) => cluster::LEFT_OUT.to_vec(),
-            (_, Plan::Pool(_)) => pool::LEFT_OUT.to_vec(),
-            (_, Plan::Lvm(_)) => lvm::LEFT_OUT.to_vec(),
-        }
     }
 }

@@ -1,4 +1,4 @@
-//! The invariants that a user states, as the watch of a world.
+//! The invariants that a user states, as the watch of a world. Replays and the shrinker therefore check them too.
 
 use crate::view::{self, View};
 use crate::{panics, user_failure};

@@ -64,8 +64,7 @@ impl Verdict {
     #[doc(hidden)]
     pub const CHECKER: &str = "checker";
     /// Takes the place of a property's name if an invariant or a test of the user has failed.
-    #[doc(hidden)]
-    pub const USER: &str = "user";
+    const USER: &str = "user";
 
     /// Returns the verdict for a panic with this message between the steps of the world.
     pub(crate) fn of_panic_in_simulator(at: Instant, what: &str) -> Verdict {

@@ -206,9 +206,10 @@ impl<'a> Simulation<'a> {
                     self.verdict = Some(Verdict::Violated(violation.clone()));
                     return;
                 }
-                // After two accepted owners, only harm could still count.
+                // After two accepted owners, only harm or a user's invariant could still count.
                 let may_do_harm = scenario.limits_harm() || !scenario.vms.is_empty() || !scenario.lvm.is_empty();
-                if violation.property == Property::Exclusion && !may_do_harm {
+                let is_watched = scenario_file::origin::invariants(scenario).is_some();
+                if violation.property == Property::Exclusion && !may_do_harm && !is_watched {
                     self.verdict.get_or_insert(Verdict::Holds);
                 }
             }
@@ -255,6 +256,7 @@ impl<'a> Simulation<'a> {
             unused: self.run_sink.unused(),
             on_its_way: std::mem::take(&mut self.on_its_way),
             is_expected: self.has_only_accepted(),
+            has_open_limits: false,
             accepted: self.passed.violations.iter().map(|(it, actions)| (it.symptom, *actions)).collect(),
             outcome: self.outcome(),
         }

@@ -28,10 +28,6 @@ pub fn named(name: &str) -> Option<Scenario> {
     Sequence::named(name)?.scenario().ok()
 }
 
-pub fn is_name(name: &str) -> bool {
-    Sequence::named(name).is_some()
-}
-
 /// Whether a step of the alphabet has this verb of the scenario format.
 pub fn has_verb(verb: &str) -> bool {
     alphabet::ROWS.iter().any(|row| row.verb == verb)

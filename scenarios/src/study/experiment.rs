@@ -10,7 +10,7 @@ use crate::study::request::Study;
 use crate::study::split_brains::SplitBrainSearch;
 use model::history::Property;
 use scenario_file::acceptance::{Acceptance, with_fixes};
-use scenario_file::origin::{is_changed, is_own};
+use scenario_file::origin::is_of_user;
 use scenario_file::profile::ProfileName;
 use scenario_file::scenario::{Expected, Scenario};
 use scenario_file::settings::Settings;
@@ -53,11 +53,18 @@ pub struct Experiment<'a> {
     scenario: Cow<'a, Scenario>,
     profile: ProfileName,
     settings: Settings,
+    /// Whether the user has asked for this profile. If not, some files pardon a failed hard case.
+    pub is_profile_chosen: bool,
 }
 
 impl<'a> Experiment<'a> {
     pub fn of(scenario: &'a Scenario, profile: ProfileName) -> Experiment<'a> {
-        Experiment { scenario: Cow::Borrowed(scenario), profile, settings: Settings::default() }
+        Experiment {
+            scenario: Cow::Borrowed(scenario),
+            profile,
+            settings: Settings::default(),
+            is_profile_chosen: true,
+        }
     }
 
     /// Applies settings as `gate --set` does.
@@ -69,7 +76,12 @@ impl<'a> Experiment<'a> {
         if settings.0.is_empty() {
             return Ok(Experiment::of(scenario, profile));
         }
-        Ok(Experiment { scenario: Cow::Owned(scenario.to_judge_with(settings)?), profile, settings: settings.clone() })
+        Ok(Experiment {
+            scenario: Cow::Owned(scenario.to_judge_with(settings)?),
+            profile,
+            settings: settings.clone(),
+            is_profile_chosen: true,
+        })
     }
 
     /// Returns the scenario with its settings.
@@ -131,7 +143,7 @@ impl<'a> Experiment<'a> {
     /// Makes the runs that go with the plain `seeds` of a file that has passed them, up to the first failure.
     pub fn judge_further(&self, seeds: Range<u64>, runner: Runner<'_>) -> Judgement {
         let (scenario, mut judgement) = (self.scenario(), self.with_fixed_bugs(&seeds, runner));
-        if !(is_own(scenario) || is_changed(scenario)) {
+        if !is_of_user(scenario) {
             return judgement;
         }
         if judgement.ruling().is_green() && moments::must_try_all(scenario) {
@@ -227,7 +239,11 @@ impl<'a> Experiment<'a> {
         let has_limits = scenario.limits_harm() || moments::has_limits(scenario) && !expects_violation;
         let last = report.outcome.verdict.property().and_then(Property::from_id);
         let first = report.outcome.passed.first().copied().or(last);
+        let is_new = |property: Property| !own.strictly().names(property);
         own.is_strict
+            || last.is_some_and(|it| self.is_profile_chosen && it.rule().is_split_brain && is_new(it))
+            || last.is_some_and(|it| scenario.limits_harm() && it == Property::Up && is_new(it))
+            || report.outcome.verdict.is_own_failure()
             || report.outcome.verdict.user_failure().is_some()
             || has_limits && first.is_none_or(|property| !own.names(property))
     }

@@ -9,7 +9,6 @@ use crate::study::campaign::{Campaign, SAMPLED_ONE_IN, Summary, SummaryBuilder, 
 use crate::study::guided::run_expedition;
 use crate::trace::bisect::first_divergence;
 use model::excuse::Excused;
-use model::history::Property;
 use model::{Instant, Sink};
 use scenario_file::acceptance::Acceptance;
 use scenario_file::scenario::Scenario;
@@ -225,8 +224,10 @@ impl<'a> Study<'a> {
         if !whole.is_expected || whole.outcome.stopped {
             return whole;
         }
-        if case.scenario.limits_harm() && !acceptance.names(Property::Up) {
-            whole.outcome = first.outcome;
+        if acceptance.forbids_harm(case.scenario) {
+            // The faults after the accepted violation have tested the limits, too.
+            (first.outcome.happened, first.outcome.fired) = (whole.outcome.happened, whole.outcome.fired);
+            (whole.outcome, whole.has_open_limits) = (first.outcome, true);
             return whole;
         }
         (first.is_expected, first.accepted) = (true, whole.accepted);

@@ -84,11 +84,15 @@ impl Tested {
             self.accepted.get_or_insert_default().add(&AcceptedRuns::of(scenario, report));
         }
         // A violation has answered the question.
-        if report.ends_campaign() || report.breaks_limits {
+        if report.ends_campaign() || report.breaks_limits && !report.has_open_limits {
             return;
         }
         for (kind, of) in spots_of_run(scenario, report) {
-            self.add_spot(BlindSpot { kind, of, runs: 1, seed: report.outcome.seed });
+            // Accepted harm can explain any blind spot but a missing fault.
+            let lacks_fault = matches!(kind, SpotKind::NeverHappened | SpotKind::NeverDrawn | SpotKind::LateEvent);
+            if lacks_fault || !report.breaks_limits {
+                self.add_spot(BlindSpot { kind, of, runs: 1, seed: report.outcome.seed });
+            }
         }
     }
 
@@ -281,11 +285,8 @@ impl Tested {
     fn exposure(&self, scenario: &Scenario) -> String {
         if !has_faults(scenario) {
             return match scenario.latency.high {
-                ..SLOW => "Nothing goes wrong in this scenario: it has no [[event]] and no [faults.NAME].".to_owned(),
-                slow => format!(
-                    "The only fault of this scenario is its latency: an I/O takes up to {} s.",
-                    slow as f64 / 1e6
-                ),
+                ..SLOW => "This scenario injects no faults: it has no [[event]] and no [faults.NAME].".to_owned(),
+                slow => format!("This scenario's only fault is latency: an I/O takes up to {} s.", slow as f64 / 1e6),
             };
         }
         let (holder, untested, aim) = match scenario.vms.is_empty() {
@@ -316,7 +317,7 @@ impl Tested {
         match spot.kind {
             SpotKind::NeverRan => format!("in {share}, {of} never ran"),
             SpotKind::Unused => format!("in {share}, no host ever had {of}"),
-            SpotKind::NeverLost => format!("in {share}, {of} was never down, so the limit on its return did not apply"),
+            SpotKind::NeverLost => format!("in {share}, {of} was never down, so its recovery time limit did not apply"),
             SpotKind::NeverHappened | SpotKind::NeverDrawn | SpotKind::LackedEvent | SpotKind::LackedFault => {
                 format!("in {share}, {of} never happened")
             }
@@ -324,12 +325,14 @@ impl Tested {
             SpotKind::StillDown => {
                 format!("in {share}, {of} was still down at the end, within its limit (raise duration under [run])")
             }
-            SpotKind::NeverFenced => format!("in {share}, the manager never used the power management that lies"),
+            SpotKind::NeverFenced => format!("in {share}, the manager never used the faulty power management"),
             SpotKind::NotBack => format!("in {share}, {of} was not back at the end (raise duration under [run])"),
             SpotKind::NotStarted => format!("in {share}, {of} was told to start, and never did"),
-            SpotKind::LateEnd => format!("in {share}, {of} still lasted at the end (raise duration under [run])"),
+            SpotKind::LateEnd => {
+                format!("in {share}, {of} was still in effect at the end (raise duration under [run])")
+            }
             SpotKind::MissedHolder => format!("in {share}, {of} hit no VM, volume or lease"),
-            SpotKind::Limited => format!("in {share}, [limits] kept a fault from happening"),
+            SpotKind::Limited => format!("in {share}, [limits] suppressed a fault"),
             SpotKind::NotCalm => {
                 format!("in {share}, the consequences of a fault were not over at the end (raise duration under [run])")
             }

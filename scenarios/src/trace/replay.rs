@@ -79,7 +79,7 @@ impl fmt::Display for Replayed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.verdict)?;
         if self.skipped > 0 {
-            write!(f, "; {} choices of the trace were not legal any more", self.skipped)?;
+            write!(f, "; {} choices in the trace were no longer legal", self.skipped)?;
         }
         if let Some(first) = &self.first_skipped {
             write!(f, " (first: {first})")?;

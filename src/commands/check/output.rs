@@ -76,7 +76,7 @@ fn changes_text(subject: &FileSubject<'_>) -> String {
 }
 
 fn switched_fixes(position: &str, names: &[String]) -> String {
-    format!("Of leaselab's fixes to sanlock, this search has switched {position} {}.\n", names.join(", "))
+    format!("This search switched {position} these fixes to sanlock: {}.\n", names.join(", "))
 }
 
 /// Says what to do after a search without a violation. `None`: nothing, or the lines before it say that.
@@ -85,20 +85,18 @@ fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
     Some(match (&answer.stopped, judged.verdict) {
         (_, CampaignVerdict::NotExercised) => "Correct or remove the lines of the scenario file that have no effect.",
         _ if answer.proof.ballot.as_ref().is_some_and(|it| it.is_stopped) => {
-            "To finish the abstract search, allow it more with --budget and --max-memory."
+            "To finish the abstract search, raise --budget and --max-memory."
         }
-        (Some(Stop::Memory), _) => {
-            "To search further, allow more memory with --max-memory. A limit of `ulimit` counts, too."
-        }
+        (Some(Stop::Memory), _) => "To search further, raise --max-memory. Any `ulimit` also applies.",
         (Some(Stop::States), _) if answer.proof.derived.is_some() => {
-            "No world of ballots was complete. Search fewer kinds of faults at a time."
+            "No ballot world was searched completely. Search fewer kinds of faults at a time."
         }
         (Some(Stop::States), _) => "To search further, raise or remove `states` under [check] in the scenario file.",
-        (Some(_), _) => "To search further, run it again with more time: no --budget, or a longer one.",
+        (Some(_), _) => "To search further, raise or omit --budget.",
         (None, CampaignVerdict::Undecided)
             if answer.proof.ballot.as_ref().is_some_and(|it| it.result != BallotResult::NoViolation) =>
         {
-            "Remove the obstacle to the proof, or leave out --prove for the verdict of the searches alone."
+            "Remove what prevents the abstract search, or omit --prove to get the verdict of the other searches."
         }
         (None, _) if answer.proof.derived.is_some() => "Also run `leaselab simulate`, which uses the whole file.",
         (None, CampaignVerdict::Holds) if judged.standing == Expectation::Expected => {
@@ -108,10 +106,10 @@ fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
             "The proof does not cover a fault that never happened. Check what rules it out under [check] in the file."
         }
         (None, CampaignVerdict::Holds) if judged.expected == CampaignVerdict::Violated => {
-            "The scenario expects a broken rule. If you have fixed that problem, remove it from [expect] in the file."
+            "The scenario expects a violation. If you have fixed that problem, remove it from [expect] in the file."
         }
         (None, CampaignVerdict::Holds) => {
-            "The scenario file states another number of states. If you have changed the file or the lease code on \
+            "The scenario file states a different state count. If you have changed the file or the lease code on \
              purpose, run .ci/renew in the clone of leaselab."
         }
         (None, _) => "Do not rely on this search. The next line says why.",
@@ -141,7 +139,7 @@ fn violation_text(answer: &Answer, subject: &FileSubject<'_>, invocation: &Invoc
     }
     let _ = write!(text, "\nWhat to do. {}", advice_about_violation(answer, subject, invocation, account.as_ref()));
     if answer.trace().is_some() {
-        text += "Add `--report FILE` for a page that looks for the cause and a cure.\n";
+        text += "Add `--report FILE` for an HTML report that looks for a cause and a fix.\n";
     }
     text
 }
@@ -156,9 +154,9 @@ fn meaning_of_times(world: &Scenario) -> String {
             )
         }
         Some((kind, _)) if kind.has_time() => {
-            "In this search, many actions take no time, so steps can have the same time.\n".to_owned()
+            "In this search, many actions take no time, so steps can share a timestamp.\n".to_owned()
         }
-        _ => "This search has no clock, so only the order of the steps counts.\n".to_owned(),
+        _ => "This search has no clock, so only the order of the steps matters.\n".to_owned(),
     }
 }
 
@@ -172,9 +170,9 @@ fn advice_about_violation(
     let FileSubject { scenario, profile, mutant, .. } = *subject;
     let with_all_fixes = format!("leaselab check {} --profile hardened", invocation.words(scenario));
     let advice = if mutant.is_some() {
-        "Nothing needs doing if the deliberate bug has caused this. Search without it to see."
+        "If the deliberate bug caused this, no action is needed. Search without it to find out."
     } else if answer.property().is_none() {
-        "This is a bug of leaselab. Please report it, with the command after \"Again:\"."
+        "This is a bug in leaselab. Please report it, with the command after \"Again:\"."
     } else if breaks_assumption || scenario.beyond && (scenario.check.is_some() || !profile.is_sanlock()) {
         "This scenario has a fault that sanlock is not built to survive. Make sure that it cannot happen on your hosts."
     } else if profile == ProfileName::WithoutLeases
@@ -182,8 +180,8 @@ fn advice_about_violation(
     {
         "This cluster runs without leases, which are meant to prevent this. Use them on your hosts."
     } else if profile == ProfileName::Hardened && !scenario.behaviours.without.is_empty() {
-        "Where a fix is off, the engine acts as sanlock 3.8.5 does. Search again with all fixes, to see \
-         whether they prevent this."
+        "Disabling a fix restores that behaviour of sanlock 3.8.5. Search again with all fixes, to see whether they \
+         prevent this."
     } else if profile == ProfileName::Hardened
         && scenario.hosts.iter().any(|host| host.profile.is_some_and(ProfileName::is_sanlock))
     {
@@ -193,7 +191,7 @@ fn advice_about_violation(
          you have changed leaselab's own code, look for the bug there first."
     } else {
         return format!(
-            "The search shows that this can happen, and not how often. To try leaselab's fixes: {with_all_fixes}\n"
+            "The search shows that this can happen, but not how often. To try leaselab's fixes: {with_all_fixes}\n"
         );
     };
     format!("{advice}\n")
@@ -204,7 +202,8 @@ pub(super) fn tally(judged: &[CheckResult]) -> String {
     let count = |standing| judged.iter().filter(|search| search.standing == standing).count();
     let mut text =
         format!("{} of {} searches ended as their scenarios expect.", count(Expectation::Expected), judged.len());
-    for (standing, words) in [(Expectation::Unexpected, "ended otherwise"), (Expectation::Undecided, "gave no answer")]
+    for (standing, words) in
+        [(Expectation::Unexpected, "ended unexpectedly"), (Expectation::Undecided, "gave no result")]
     {
         if count(standing) > 0 {
             let _ = write!(text, " {} {words}.", count(standing));
@@ -219,11 +218,12 @@ fn stuck_line(stuck: &StuckStates) -> String {
         return format!("It is not known whether the lease can get stuck: {why} after {} states.", grouped(*states));
     }
     let Some((states, nearest)) = stuck.total().zip(stuck.groups().first()) else {
-        return "The lease never gets stuck: from every state, a program can still get it without a crash.".to_owned();
+        return "The lease never gets stuck: from every state, a program can still acquire it without a crash."
+            .to_owned();
     };
     format!(
-        "In {} the lease is stuck: no program can get it any more unless a host crashes. The nearest is {} from the \
-         start.",
+        "In {} the lease is stuck: no program can acquire it unless a host crashes. The nearest such state is {} \
+         from the start.",
         counted(states, "state"),
         counted(nearest.steps.len() as u64, "step")
     )
@@ -237,11 +237,11 @@ fn stuck_text(stuck: &StuckStates) -> String {
         let judgement = match group.reason {
             Some(reason) => format!("For {states} of them the reason is known: {}", reason.words()),
             None => format!(
-                "For {states} of them leaselab knows no reason. This may be a bug of the lease code or of the scenario."
+                "For {states} of them leaselab knows no reason. This may be a bug in the lease code or in the scenario."
             ),
         };
         let steps = counted(group.steps.len() as u64, "step");
-        let _ = writeln!(text, "\n{judgement}\nThe way to the nearest has {steps}:");
+        let _ = writeln!(text, "\n{judgement}\nThe path to the nearest stuck state has {steps}:");
         write_steps(&mut text, &group.steps, &group.end);
     }
     text
@@ -299,7 +299,7 @@ fn statistics_lines(searched: &Searched, seconds: f64, order: Option<Order>) -> 
     let never = if unreached.is_empty() { String::new() } else { format!("; never: {unreached}") };
     lines.push(format!("reached: {}{never}", situations(true)));
     lines.push(format!(
-        "states are told apart by 64 bits: the odds that one was taken for another are at most {collision_odds:.1e}"
+        "states are identified by 64 bits: the probability of a collision is at most {collision_odds:.1e}"
     ));
     lines
 }
@@ -309,7 +309,7 @@ fn write_path(text: &mut String, found: &Counterexample) {
     let kind = if found.shortest { "a shortest path" } else { "a path" };
     match &found.form {
         PathForm::Trace(trace) => {
-            let _ = writeln!(text, "  {kind}, {} steps, as the simulator repeats it:", found.steps);
+            let _ = writeln!(text, "  {kind}, {} steps, as the simulator replays it:", found.steps);
             for line in &trace.story {
                 let _ = writeln!(text, "  {line}");
             }

@@ -25,7 +25,7 @@ pub(super) struct RootCauseArguments {
     /// no violation. The report is Markdown
     #[arg(long, alias = "until-safe", conflicts_with_all = ["bfs", "stateright", "jobs", "threads", "no_reduction", "without", "except", "stuck_states", "serve", "json", "junit"])]
     pub(super) root_causes: bool,
-    /// With --root-causes: the largest number of different states in each search
+    /// With --root-causes: the maximum number of unique states in each search
     #[arg(long, value_name = "N", requires = "root_causes", value_parser = states)]
     states: Option<u64>,
     /// With --root-causes: write the report to a file

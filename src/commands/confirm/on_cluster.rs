@@ -17,8 +17,7 @@ use std::path::{Path, PathBuf};
 /// What no comparison covers.
 const NOT_COMPARED: &str = "This is one run with one timing. Only these rows were compared, not all that \
     `leaselab simulate` checks.";
-const TRY_AGAIN: &str = "This says nothing about the scenario. If this computer was busy, run the command again while \
-    it does nothing else.";
+const TRY_AGAIN: &str = "This says nothing about the scenario. If this computer was busy, retry when it is idle.";
 /// If fewer simulated runs than this many in 100 agree, the answer warns that the agreement says little.
 const WEAK_AGREEMENT: u64 = 10;
 
@@ -33,10 +32,10 @@ pub(crate) struct Arguments {
     /// otherwise debian-12
     #[arg(long, value_name = "SUITE", requires = "cluster", value_parser = PossibleValuesParser::new(Suite::ALL.map(Suite::name)).map(suite_named))]
     suite: Option<Suite>,
-    /// Lay the files of this folder over the hosts' packages, such as your own build of LVM or sanlock
+    /// Install this directory's files, such as your own build of LVM or sanlock, over the hosts' packages
     #[arg(long, value_name = "DIR", requires = "cluster", value_parser = crate::arguments::named_path())]
     overlay: Option<PathBuf>,
-    /// Keep the transcript and each host's outputs in this new folder; by default NAME-cluster
+    /// Keep the transcript and each host's outputs in this new directory; by default NAME-cluster
     #[arg(long, value_name = "DIR", requires = "cluster", value_parser = crate::arguments::named_path())]
     outputs: Option<PathBuf>,
 }
@@ -52,7 +51,7 @@ pub(super) fn run(all: &super::Arguments, screen: &mut Screen) -> Result<u8, Mis
     let scenario = one_scenario(&all.subjects)?;
     cluster::check(&scenario).map_err(Misuse::new)?;
     if let Some(folder) = overlay.as_ref().filter(|folder| !folder.is_dir()) {
-        return Err(Misuse::new(format_args!("--overlay {}: expected a folder, found none", folder.display())));
+        return Err(Misuse::new(format_args!("--overlay {}: expected a directory, found none", folder.display())));
     }
     outputs.as_deref().map_or(Ok(()), super::expect_unoccupied)?;
     let json = Destination::of(all.json.as_deref(), Content::Json, all.force)?;
@@ -114,7 +113,7 @@ fn cache() -> Result<PathBuf, Misuse> {
     let absolute = |name| std::env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
     let all = absolute("XDG_CACHE_HOME").or_else(|| Some(absolute("HOME")?.join(".cache")));
     let all =
-        all.ok_or_else(|| Misuse::new("expected a folder for the guests in XDG_CACHE_HOME or HOME, found none"))?;
+        all.ok_or_else(|| Misuse::new("expected a directory for the guests in XDG_CACHE_HOME or HOME, found none"))?;
     Ok(all.join("leaselab/cluster"))
 }
 

@@ -142,7 +142,7 @@ fn what_was_tried(finding: &Finding, Confirmation { conclusion, repeated, seeds,
     if finding.rests_on_other_run() {
         text += &format!(
             " The real sanlock did not fail in the run that {} records, but in another run of its scenario. The rest \
-             of this answer is about that run. To see where your own run differs, add --search 0.",
+             of this output is about that run. To see where your own run differs, add --search 0.",
             finding.word
         );
     }
@@ -195,14 +195,13 @@ fn differences(confirmation: &Confirmation, sides: &SideBySide) -> String {
     let Some(Row { at, subject, found: [model, real] }) = sides.first_difference() else {
         return text
             + &format!(
-                "sanlock and the model gave the same answers to {requests}, and left the same data on the disk, apart \
-                 from timestamps.\n"
+                "sanlock and the model gave the same replies to {requests}, and left the same data on the disk, \
+                 apart from timestamps.\n"
             );
     };
     let differing = |rows: &[Row]| rows.iter().filter(|row| row.differs()).count();
     text += &format!(
-        "Their answers differ for {} of {requests}, and the disks at the end in {} of {}.\n\
-         This is the first difference: ",
+        "Their replies differ for {} of {requests}, and the final disks in {} of {}.\nThis is the first difference: ",
         differing(&sides.answers),
         differing(&sides.sectors),
         counted(sides.sectors.len() as u64, "written sector"),
@@ -212,12 +211,12 @@ fn differences(confirmation: &Confirmation, sides: &SideBySide) -> String {
         Some(at) => {
             let seconds = at.0 / 1_000_000;
             let answers = format!("\"{model}\" from the model, and \"{real}\" from sanlock");
-            format!("after {seconds} s, the request \"{subject}\", which begins with its host, got {answers}.")
+            format!("after {seconds} s, the request \"{subject}\" (host first) got {answers}.")
         }
         None => format!("in the sector \"{subject}\", the model left \"{model}\", and sanlock \"{real}\"."),
     };
     if confirmation.conclusion == Conclusion::Confirmed {
-        text += " The two do not keep exactly the same timing, and the result is the same in spite of that.";
+        text += " Their timing differs slightly, but the result is the same.";
     }
     text + " --verbose shows both side by side.\n"
 }
@@ -229,7 +228,7 @@ fn next_command(finding @ Finding { word, origin, original, .. }: &Finding) -> S
         return String::new();
     }
     match origin {
-        Origin::Trace => format!("For a page with the cause and what helps: leaselab report {word}\n"),
+        Origin::Trace => format!("For an HTML report with the cause and remedies: leaselab report {word}\n"),
         Origin::Scenario => {
             let command = command_for(&original.case(), word, &Invocation::default());
             format!("To see how it happens and what helps: {command}\n")
@@ -272,7 +271,7 @@ fn print_sides(sides: &SideBySide, screen: &mut Screen) -> Result<(), Misuse> {
         screen.prose(&format!("{side}: {}\n", shown(&verdict.to_string())))?;
     }
     let equal_of_all = |rows: &[Row]| format!("{} of {}", rows.iter().filter(|row| !row.differs()).count(), rows.len());
-    screen.prose(&format!("\n{} answers are equal.\n", equal_of_all(&sides.answers)))?;
+    screen.prose(&format!("\n{} replies are equal.\n", equal_of_all(&sides.answers)))?;
     screen.lines(&side_by_side_table("request", &sides.answers))?;
     let sectors = equal_of_all(&sides.sectors);
     screen.prose(&format!("\nAt the end, {sectors} written sectors are equal, apart from times.\n"))?;

@@ -8,7 +8,7 @@ use super::{green, pages, report};
 use crate::destination::{Destination, is_folder};
 use crate::harness::canary;
 use crate::harness::gate::checked::{own_harm, own_tested};
-use crate::harness::gate::minimum::Findings;
+use crate::harness::gate::findings::Findings;
 use crate::misuse::Misuse;
 use crate::result_files::Outputs;
 use crate::screen::Screen;
@@ -57,7 +57,7 @@ impl Answer<'_> {
         }
         let of_findings = self.comparison.and_then(Comparison::headline).or_else(|| {
             let red = self.red_findings();
-            Some(format!("{}. {} of this build went wrong", red.first()?.headline, counted(red.len() as u64, "check")))
+            Some(format!("{}. {} of this build failed", red.first()?.headline, counted(red.len() as u64, "check")))
         });
         Some(report::red_headline(&self.findings.checked, &self.findings.different, of_findings))
     }
@@ -77,7 +77,7 @@ impl Answer<'_> {
         if let Some(comparison) = self.comparison {
             notes += &comparison.extent(checked, invocation);
         } else if self.work.baseline.is_some() {
-            notes += "Nothing was compared with the program of --baseline, because the test has ended early.\n";
+            notes += "Nothing was compared with the baseline, because the gate ended early.\n";
         }
         notes
     }

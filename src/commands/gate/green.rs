@@ -2,7 +2,7 @@
 
 use super::{report, stale};
 use crate::harness::gate::checked::GateCheck;
-use crate::harness::gate::minimum::Findings;
+use crate::harness::gate::findings::Findings;
 use crate::harness::gate::plan::Depth;
 use lease_core::printable::shown;
 use model::history::Property;
@@ -24,7 +24,7 @@ pub(super) fn text(findings: &Findings<'_>, depth: Depth, seconds: u64, is_verbo
     let found = if has_no_split_brain(checked) { "no split brain" } else { "nothing unexpected" };
     let _ = writeln!(text, "The test has passed: leaselab saw {found}{}.", work_done(checked));
     if checked.iter().flat_map(|check| &check.answer).any(|search| search.proof.ballot.is_some()) {
-        text += "The abstract search of the ballot has found no violation for two hosts.\n";
+        text += "The abstract search of the ballot found no violation for two hosts.\n";
     }
     text += &accepted_violations(checked);
     if let [one] = &checked[..] {
@@ -39,11 +39,12 @@ pub(super) fn text(findings: &Findings<'_>, depth: Depth, seconds: u64, is_verbo
     text += &match findings.runs_of_budget {
         None => String::new(),
         Some(0) => {
-            "The budget bought no run. It does not apply to traces, to worlds, or to a scenario that exists to fail.\n"
+            "The budget added no runs. It does not apply to traces, to worlds, or to a scenario that is meant to \
+             fail.\n"
                 .to_owned()
         }
         Some(runs) => {
-            format!("The budget went into {}, which found nothing unexpected.\n", counted(runs, "further run"))
+            format!("The budget was spent on {}, which found nothing unexpected.\n", counted(runs, "further run"))
         }
     };
     if is_verbose {
@@ -97,8 +98,8 @@ fn accepted_violations(checked: &[GateCheck<'_>]) -> String {
     });
     let Some((worst, rule)) = listed.min_by_key(|(_, rule)| rule.rank) else { return String::new() };
     let seen = match known.len() {
-        1 => "It did see a failure, which passes because [expect] lists it. That is".to_owned(),
-        count => format!("It did see {count} failures, which pass because [expect] lists them. The worst is"),
+        1 => "It found one failure, which passes because [expect] lists it. The failure is".to_owned(),
+        count => format!("It found {count} failures, which pass because [expect] lists them. The worst is"),
     };
     format!("{seen} in {} ({}): {}.\n", shown(&worst.scenario), worst.engine(), rule.can)
 }
@@ -112,7 +113,7 @@ fn further_work(findings: &Findings<'_>) -> String {
     if let [_, with_steps @ ..] = &findings.sequences[..] {
         let by_steps =
             (1..).zip(with_steps).map(|(steps, runs)| format!("{} of {}", grouped(*runs), counted(steps, "step")));
-        let _ = writeln!(text, "No short sequence broke a rule: {}.", by_steps.collect::<Vec<_>>().join(", "));
+        let _ = writeln!(text, "No short sequence violated an invariant: {}.", by_steps.collect::<Vec<_>>().join(", "));
     }
     text
 }
@@ -135,7 +136,7 @@ fn limits(findings: &Findings<'_>, depth: Depth) -> String {
     if !findings.bounded_searches.is_empty() {
         let _ = writeln!(
             text,
-            "In {}, model checking has tried only {} situations or more, and not all.",
+            "In {}, model checking was not exhaustive, but covered at least {} states.",
             counted(findings.bounded_searches.len() as u64, "larger cluster"),
             grouped(depth.probed_states())
         );

@@ -42,11 +42,12 @@ pub(super) fn allowed_harm(checked: &[GateCheck<'_>]) -> String {
 pub(super) fn passed_traces(checked: &[GateCheck<'_>]) -> String {
     match checked.iter().filter(|check| check.retested.is_some() && !check.is_wrong()).count() as u64 {
         0 => String::new(),
-        1 => "1 recorded run passed: leaselab repeated it, and the failure that it tests for did not happen.\n"
-            .to_owned(),
+        1 => {
+            "1 recorded run passed: leaselab replayed it, and the failure that it tests for did not occur.\n".to_owned()
+        }
         count => format!(
-            "{count} recorded runs passed: leaselab repeated them, and the failures that they test for did not \
-             happen.\n"
+            "{count} recorded runs passed: leaselab replayed them, and the failures that they test for did not \
+             occur.\n"
         ),
     }
 }
@@ -90,7 +91,7 @@ pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different]) -> String 
     text += &kinds(&wrong);
     if let Some(first) = different.first() {
         let count = counted(different.len() as u64, "case");
-        let _ = writeln!(text, "In {count}, leaselab does not do what a recording says. The first is: {first}");
+        let _ = writeln!(text, "In {count}, leaselab deviates from the recording. The first is: {first}");
     }
     text + stale::of_catalogue(checked, different) + &allowed_harm(checked)
 }
@@ -103,7 +104,8 @@ fn what_to_do(worst: &GateCheck<'_>, wrong: &[&GateCheck<'_>]) -> String {
         let without_fixes = Invocation { behaviours: String::new(), ..worst.invocation.clone() };
         text += &witness_command(worst.scenario, &worst.judged, &without_fixes);
         if matches!(worst.variation, Variation::Fixes(_)) && worst.judged.guided.is_some() {
-            text += "With --verbose, it prints the name of the bug. To accept that, add it to split_brain_causes under [expect].\n";
+            text += "With --verbose, that command prints the name of the bug. To accept the bug, add it to \
+                 split_brain_causes under [expect].\n";
         }
     }
     text += &stale::pinned(worst);
@@ -118,35 +120,35 @@ fn what_to_do(worst: &GateCheck<'_>, wrong: &[&GateCheck<'_>]) -> String {
 fn first_step(worst: &GateCheck<'_>) -> &'static str {
     let judged = &worst.judged;
     if worst.is_stale() {
-        "Let leaselab search for another run that shows the known problem."
+        "Let leaselab search for another seed that shows the expected violation."
     } else if worst.has_stale_count() {
         "Check that your change was meant to alter the states of this world."
     } else if judged.has_own_failure() || judged.unrepeatable.is_some() && judged.sanlock.is_none() {
-        "This is a bug of leaselab. Please report it, with the command after \"Again:\"."
+        "This is a bug in leaselab. Please report it, with the command after \"Again:\"."
     } else if worst.retested.is_some() && !worst.warnings.is_empty() && judged.property.is_some() {
-        "The engine still has a failure like the recorded one, or a split brain, perhaps from another flaw. This test fails until it has \
-         none. The command after \"Again:\" repeats only this part of the test."
+        "The engine still shows a failure like the recorded one, or a split brain, perhaps from another bug. This \
+         test fails until neither occurs. The command after \"Again:\" reruns only this part of the test."
     } else if worst.retested.is_some() && judged.property.is_some() {
-        "The recorded run still fails, and this test fails with it until its cause is fixed. The command after \
-         \"Again:\" tests only that run."
+        "The recorded run still fails, so this test fails until the cause is fixed. The command after \"Again:\" \
+         tests only that run."
     } else if worst.retested.as_ref().is_some_and(scenarios::Trace::lacks_code) {
-        "Test this trace from Rust, and keep it out of the folders that you give to this command."
+        "Test this trace from Rust, and keep it out of the directories that you give to this command."
     } else if judged.verdict == CampaignVerdict::NotExercised && !Gaps::of(worst.scenario, None).is_empty() {
         "Correct or remove the lines of the scenario file that have no effect."
     } else if judged.verdict == CampaignVerdict::NotExercised {
-        "Something that the scenario is meant to test happened in no run. Check the events, their times and the \
-         duration in the scenario file. The command after \"Again:\" shows what the runs did."
+        "Something that the scenario is meant to test never happened. Check the events, their times and the duration \
+         in the scenario file. The command after \"Again:\" shows what the runs did."
     } else if judged.standing != Expectation::Unexpected || judged.property.is_none() || worst.answer.is_some() {
-        "Run the command after \"Again:\". It repeats only this part of the test, and says more about it."
+        "Run the command after \"Again:\". It reruns only this part of the test, in more detail."
     } else if judged.sanlock.is_some() {
-        "Look for the cause in this build of sanlock. The command after \"Again:\" repeats the run."
+        "Look for the cause in this build of sanlock. The command after \"Again:\" reproduces the run."
     } else if !is_own(worst.scenario) {
         "If you have changed leaselab's code or a setting, look for the cause there. The command after \"Again:\" \
-         repeats the run."
+         reproduces the run."
     } else if judged.property.as_deref().and_then(Property::from_id).is_some() {
-        "The command after \"Again:\" looks for the cause and for what helps."
+        "The command after \"Again:\" looks for the cause and a remedy."
     } else {
-        "The command after \"Again:\" repeats this run, and shows its steps."
+        "The command after \"Again:\" reproduces this run, and shows its steps."
     }
 }
 
@@ -169,7 +171,7 @@ fn kinds(wrong: &[&GateCheck<'_>]) -> String {
             None => kinds.push((kind, &check.judged.scenario, 1)),
         }
     }
-    let mut text = "\nThis is how often each kind of failure happened:\n".to_owned();
+    let mut text = "\nFailures by kind:\n".to_owned();
     for (kind, scenario, count) in kinds.iter().take(KINDS_MAX) {
         let such_as = if *count > 1 { "first " } else { "" };
         let _ = writeln!(text, "{count:>5}  {kind}, {such_as}in the scenario {}", shown(*scenario));
@@ -184,7 +186,7 @@ fn kinds(wrong: &[&GateCheck<'_>]) -> String {
 pub(super) fn details(file: Option<&Path>) -> String {
     match file {
         Some(file) => format!("Details: {}\n", file.display()),
-        None => format!("For pages with all details: {} --report pages\n", command_line()),
+        None => format!("For detailed HTML reports: {} --report pages\n", command_line()),
     }
 }
 
@@ -224,7 +226,7 @@ fn advice_to_pin(wrong: &[&GateCheck<'_>]) -> Option<String> {
     // If the quick gate would find even one wrong verdict, there is no advice.
     let seeds = wrong.iter().map(|check| seed_beyond_quick(check)).collect::<Option<Vec<_>>>()?;
     let (seed, file) = (seeds.first()?, shown(&wrong[0].scenario.file));
-    Some(format!("--quick does not make this run. To include it, add {seed} to `pinned` under [expect] in {file}.\n"))
+    Some(format!("--quick skips this run. To include it, add {seed} to `pinned` under [expect] in {file}.\n"))
 }
 
 /// Returns the summary of a run, or of the path that a search has found. If there is neither, returns the reason for

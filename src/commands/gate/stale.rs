@@ -42,8 +42,8 @@ pub(super) fn failure(check: &GateCheck<'_>) -> Option<String> {
         }
     }
     Some(format!(
-        "{} ({}) has a {}: its file expects {}, \
-         which neither that run nor the first {} show. A change of timing does that to a rare problem.\n",
+        "{} ({}) has a {}: its file expects {}, which neither that run nor the first {} show. A timing change can \
+         move a rare violation to other seeds.\n",
         shown(&check.scenario.name),
         check.profile,
         check.stale_noun(),
@@ -59,8 +59,8 @@ pub(super) fn renewal(wrong: &[&GateCheck<'_>]) -> String {
         return words;
     }
     format!(
-        "This command writes new runs for the known problems into the files. If it removes a problem, then that is \
-         fixed, or no longer noticed:\n  leaselab expect {words} --seeds {SEEDS:?}\n"
+        "This command writes new seeds for the expected violations into the files. If it removes a violation, that \
+         violation no longer occurs, or is no longer detected:\n  leaselab expect {words} --seeds {SEEDS:?}\n"
     )
 }
 
@@ -82,7 +82,7 @@ pub(super) fn replaced(checked: &[GateCheck<'_>]) -> String {
     let (count, words) = (counted(stale.len() as u64, "scenario"), words(found()).join(" "));
     let own = if words.is_empty() { words } else { format!(" To update that:\n  leaselab expect {words} --renew") };
     format!(
-        "In {count}, a known problem now shows in another run than the file names.{own}\n{}",
+        "In {count}, an expected violation now needs a different seed from the one in the file.{own}\n{}",
         of_catalogue(checked, &[])
     )
 }

@@ -3,7 +3,7 @@
 use super::{last_steps, stale};
 use crate::described::{self, DescribedRun, violating_case, wanted_past_others};
 use crate::harness::gate::checked::GateCheck;
-use crate::harness::gate::plan::{SEARCH, is_of_user};
+use crate::harness::gate::plan::SEARCH;
 use crate::harness::gate::variation::Variation;
 use crate::interrupt;
 use crate::run_files::again;
@@ -13,8 +13,10 @@ use model::history::Property;
 use reports::account::Account;
 use reports::outcome::{self, lacks_expected_violation};
 use reports::results::{CampaignVerdict, Expectation};
+use reports::verdict::has_user_failure;
 use scenarios::acceptance::Acceptance;
 use scenarios::cause::{Effort, FlawSearch};
+use scenarios::origin::is_of_user;
 use scenarios::origin::{Provenance, is_generated, is_own, provenance};
 use scenarios::{Case, Run, Trace, Verdict, hard_cases};
 
@@ -72,9 +74,9 @@ impl GateCheck<'_> {
             scenario.expected(*profile).witnesses().iter().filter_map(|it| it.seed).any(hard_cases::is_hard);
         match judged.seed {
             // No command has the user's invariants.
-            _ if judged.has_failure_of_user() && self.retested.is_some() => "this test".to_owned(),
+            _ if has_user_failure(judged) && self.retested.is_some() => "this test".to_owned(),
             _ if self.retested.as_ref().is_some_and(Trace::lacks_code) => "the Rust test that has the code".to_owned(),
-            Some(seed) if judged.has_failure_of_user() => {
+            Some(seed) if has_user_failure(judged) => {
                 format!("this test with .profile(ProfileName::{profile:?}).seeds({seed}..{})", seed.saturating_add(1))
             }
             _ if self.retested.is_some() => {
@@ -187,7 +189,7 @@ impl GateCheck<'_> {
             Some(runs @ 2..)
                 if self.profile.is_sanlock() && self.judged.sanlock.is_none() && is_known() == Some(true) =>
             {
-                format!("This comes from a known flaw of that release. No lease had a second owner in {runs} runs.\n")
+                format!("This comes from a known bug in that release. No lease had a second owner in {runs} runs.\n")
             }
             _ => String::new(),
         }
@@ -198,8 +200,8 @@ impl GateCheck<'_> {
         let mut text = match &self.variation {
             Variation::None => String::new(),
             Variation::OutageDelay(micros) => format!(
-                "In this run, the faults begin {} s later than the file says. The gate tries all moments between two \
-                 renewals of a lease, because a real outage can begin at any of them.\n",
+                "In this run, the faults begin {} s later than the file says. The gate tries start times across the \
+                 whole renewal interval, because a real outage can begin at any time.\n",
                 *micros as f64 / 1e6
             ),
             Variation::Fixes(bugs) => format!(
@@ -208,8 +210,7 @@ impl GateCheck<'_> {
             ),
         };
         if self.judged.seed.is_some_and(hard_cases::is_hard) {
-            text += "This seed is a hard case: it takes values from the ends of their ranges, and puts random faults \
-                     close together.\n";
+            text += "This seed is a hard case: it draws extreme values, and puts random faults close together.\n";
         }
         let expected = self.scenario.expected(self.profile);
         let is_accepting = is_own(self.scenario) && self.retested.is_none() && !expected.witnesses().is_empty();
@@ -222,9 +223,10 @@ impl GateCheck<'_> {
                 text += &format!("[expect] accepts only this harm: {}.\n", harm.words().join(", "))
             }
             (Some(property), _) if property.rule().is_split_brain && !expected.names(property.id()) => {
-                text += "A split brain passes only if [expect] names it, even after a failure that it lists.\n";
+                text += "A split brain passes only if [expect] names it, even if it follows an expected failure.\n";
                 if self.scenario.check.is_some() {
-                    text += &format!("To accept it, write there: {} = \"{expected}, {property}\"\n", self.profile);
+                    text +=
+                        &format!("To accept it, write under [expect]: {} = \"{expected}, {property}\"\n", self.profile);
                 }
             }
             _ => {}

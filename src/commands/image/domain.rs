@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
-    /// The new folder
+    /// The new directory
     #[arg(value_parser = crate::arguments::named_path())]
     folder: PathBuf,
     /// The UUID of the domain, which is the name of its lockspace

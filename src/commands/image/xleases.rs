@@ -15,10 +15,9 @@ use model::xleases::{Behaviour, Operation, Plan, Refused, plan};
 use std::path::{Path, PathBuf};
 use text::number::counted;
 
-const WHAT_WAS_SEARCHED: &str = "oVirt keeps the leases of VMs in the volume xleases, with an index. The rule \
-    I-XLEASE says that each lease is where the index says, and that no other lease is there. A state is one \
-    possible content of a small simulated volume, while leases are added and removed and a crash can interrupt any \
-    write.";
+const WHAT_WAS_SEARCHED: &str = "oVirt keeps the leases of VMs in the volume xleases, with an index. The invariant \
+    I-XLEASE says that each lease is where the index says, and that no other lease is there. A state is one possible \
+    content of a small simulated volume, while leases are added and removed and a crash can interrupt any write.";
 
 #[derive(ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
 enum Verb {
@@ -43,7 +42,7 @@ pub(crate) struct Arguments {
     /// The UUID of the VM; for format, the UUID of the domain
     #[arg(value_parser = name)]
     name: Option<Name>,
-    /// List the writes, and do not make them
+    /// List the writes without performing them
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]

@@ -79,12 +79,12 @@ fn print(
     // The run has ignored other properties, so its account must not say that no rule was broken.
     if holds && matches!(trace.verdict, Claim::Violated(_)) {
         let tried = match trace.way_of_replay() {
-            Replay::BySeed => "simulated the recorded run again, and searched its scenario for the same failure",
-            _ => "repeated the recorded requests and faults, and simulated the original run again",
+            Replay::BySeed => "reran the recorded simulation, and searched its scenario for the same failure",
+            _ => "replayed the recorded requests and faults, and reran the original simulation",
         };
         screen.with_headline(Severity::Good).prose(&format!(
-            "The recorded failure no longer occurs.\n{engine}To find it, leaselab {tried}. Of other failures, it \
-             looked only for a split brain.\n"
+            "The recorded failure no longer occurs.\n{engine}leaselab {tried}. It looked only for that \
+             failure and for split brains.\n"
         ))?;
     } else {
         refresh_story(&mut run);

@@ -81,11 +81,10 @@ pub(crate) struct New {
     kind: Kind,
     #[command(flatten)]
     cluster: StatedCluster,
-    /// The hosts: their number, or their names with commas between them
+    /// The hosts: a count, or comma-separated names
     #[arg(long, value_name = "N|NAMES", default_value = "3", value_parser = hosts)]
     hosts: Names,
-    /// The VMs, if the kind has any: their number, or their names. By default one, and in a cluster one for
-    /// each host
+    /// The VMs, if the kind has any: a count, or names. By default one, and in a cluster one for each host
     #[arg(long, alias = "machines", value_name = "N|NAMES", value_parser = machines)]
     vms: Option<Names>,
     /// sanlock's io_timeout, in seconds; with LVM, lvmlockd's --sanlock-timeout. Not for a recipe
@@ -119,7 +118,7 @@ fn names(text: &str, prefix: &str, counts: std::ops::RangeInclusive<usize>) -> R
     };
     if !counts.contains(&names.len()) {
         return Err(format!(
-            "expected a number from {} to {}, or so many names with commas between them",
+            "expected a number from {} to {}, or that many comma-separated names",
             counts.start(),
             counts.end()
         ));

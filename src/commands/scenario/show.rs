@@ -3,14 +3,14 @@
 use crate::harness::canary;
 use crate::misuse::Misuse;
 use crate::screen::Screen;
-use crate::selection::{did_you_mean, made_from_name};
+use crate::selection::{did_you_mean, is_scenario_file, load_file, made_from_name};
 use crate::traces;
 use scenarios::Scenario;
 use std::path::Path;
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Show {
-    /// The name of a scenario of the catalogue (leaselab list), generated-SEED, or a trace or page of a run
+    /// The name of a built-in scenario (leaselab list), generated-SEED, or a trace or HTML report of a run
     #[arg(value_name = "NAME")]
     name: String,
 }
@@ -20,16 +20,20 @@ pub(super) fn run(arguments: &Show, screen: &mut Screen) -> Result<u8, Misuse> {
     let name = arguments.name.as_str();
     let canary = || (name == canary::NAME).then(canary::scenario);
     let Some(scenario) = Scenario::named(name).or_else(canary).or_else(|| made_from_name(name)) else {
-        if name == "-" || Path::new(name).exists() {
-            return screen.say(&traces::scenario_text(Path::new(name))?).map(|()| 0);
+        let path = Path::new(name);
+        if path.is_file() && is_scenario_file(path) && !traces::is_trace(path) {
+            return screen.say(&load_file(path)?.text).map(|()| 0);
+        }
+        if name == "-" || path.exists() {
+            return screen.say(&traces::scenario_text(path)?).map(|()| 0);
         }
         if super::is_template(name) {
             return Err(Misuse::new(format_args!("{name} is a template. To print it: leaselab scenario new {name}")));
         }
         let near = did_you_mean(name);
         return Err(Misuse::new(format_args!(
-            "{name}: expected a built-in scenario (`leaselab list` names them), or the recording or page of a run, \
-             found none{near}"
+            "{name}: expected a built-in scenario (`leaselab list` names them), or the trace or HTML report of a \
+             run, found none{near}"
         )));
     };
     screen.say(&scenario.text).map(|()| 0)

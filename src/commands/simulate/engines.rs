@@ -125,8 +125,8 @@ pub(super) fn explain_choice(scenarios: &[Scenario], arguments: &Arguments) -> S
     let mut text = String::new();
     // A scenario that is named alone runs under the sanlock that its user expects.
     if (scenarios.len() > 1 || arguments.detail.verbose) && scenarios.iter().any(is_lvm_by_default) {
-        text += "A built-in scenario of LVM runs with its release of sanlock if you name it alone, and \
-                 with the repaired sanlock (hardened) beside others. To choose, use --profile.\n";
+        text += "A built-in LVM scenario runs with its sanlock release if you name it alone, and with the hardened \
+                 profile if you run several. To choose, use --profile.\n";
     }
     text + &whose_status(scenarios, arguments)
 }
@@ -140,7 +140,7 @@ fn whose_status(scenarios: &[Scenario], arguments: &Arguments) -> String {
         format!(" To make it follow sanlock {release}, write profile = \"{profile}\" under [run] in your file.")
     });
     let ways = ways.collect::<String>();
-    if ways.is_empty() { ways } else { format!("The exit status follows the repaired sanlock (hardened).{ways}\n") }
+    if ways.is_empty() { ways } else { format!("The exit status reflects the hardened profile.{ways}\n") }
 }
 
 /// Returns a scenario under each engine that it runs with, the deciding one first.

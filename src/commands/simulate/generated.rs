@@ -22,10 +22,10 @@ use text::number::counted;
 
 #[derive(clap::Args, Debug)]
 pub(super) struct GeneratedArguments {
-    /// Let each seed draw its own scenario, which has the name generated-SEED, and shrink the scenario of a violation
+    /// Generate a random scenario from each seed, named generated-SEED. On a violation, shrink that scenario
     #[arg(long, conflicts_with_all = ["scenarios", "root_causes", "keep_image"])]
     pub(super) generated: bool,
-    /// With --generated: draw the leases of sanlock 5, as generated5-SEED. The profile sanlock_5_1 implies this
+    /// With --generated: use the leases of sanlock 5, as generated5-SEED. The profile sanlock_5_1 implies this
     #[arg(long = "sanlock-5", requires = "generated")]
     sanlock_5: bool,
     /// With --generated: write the shrunk scenario to this file instead of printing it
@@ -82,7 +82,7 @@ pub(super) fn keep_small_scenario(
         let why = match found {
             _ if interrupt::interrupted() => "the search was interrupted",
             Some(_) => "the budget was spent",
-            None => "no run broke a rule",
+            None => "no run violated an invariant",
         };
         if file.is_some() {
             screen.explain_missing_file(&format!("No scenario is written, because {why}.\n"))?;

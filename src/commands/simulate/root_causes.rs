@@ -20,8 +20,8 @@ use std::path::Path;
 #[derive(clap::Args, Debug)]
 pub(super) struct RootCauseArguments {
     /// For sanlock_3_8_5 with all faults: find a violation, adopt the behaviour that fixes it, and repeat until no seed
-    /// violates anything. The report is Markdown. With --seed, and any profile: look twenty times as long for the cause
-    /// of that run
+    /// violates an invariant. The report is Markdown. With --seed, and any profile: look twenty times as long for the
+    /// cause of that run
     #[arg(long, alias = "until-safe", conflicts_with_all = ["keep_image", "json", "junit", "blind"])]
     pub(super) root_causes: bool,
     /// With --root-causes: write the report to a file

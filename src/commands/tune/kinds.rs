@@ -48,10 +48,10 @@ impl Kinds {
         let Kinds { io_timeout, outage_seconds, runs, .. } = self;
         let caption = format!(
             "sanlock 5 has classic leases, and leases that use the disk's compare-and-write command (caw). With a \
-             timeout, the leases of a dead host expire. The table shows how long a host needs to join the cluster, how \
-             long it takes until another host has the lease of a crashed one (takeover), and how often an outage of \
-             {outage_seconds} s kills the program that holds the lease, or lets the watchdog reset its host. Each \
-             figure is from {runs} simulated runs with sanlock 5.1.1 and io_timeout {io_timeout}."
+             timeout, the leases of a dead host expire. The table shows how long a host needs to join the cluster, \
+             how long the takeover of a crashed host's lease takes, and how often an outage of {outage_seconds} s \
+             kills the program that holds the lease, or lets the watchdog reset its host. Each figure is from {runs} \
+             simulated runs with sanlock 5.1.1 and io_timeout {io_timeout}."
         );
         let rows = self.kinds.iter().map(row).collect();
         let formats = self.kinds.iter().map(Kind::format).collect::<Vec<_>>();

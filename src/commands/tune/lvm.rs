@@ -70,9 +70,9 @@ impl Choices {
         let Choices { sanlock_timeout, no_path_retry, outage_seconds, runs, .. } = self;
         let caption = format!(
             "Shared LVM with lvmlockd --sanlock-timeout {sanlock_timeout} and no_path_retry {no_path_retry} was \
-             simulated {runs} times for each row, with sanlock 5.1.1. The table shows how long a volume is out of use \
-             after its host is lost, and in an outage of {outage_seconds} s on that host, if another host keeps trying \
-             to activate it. The resets are those of the outage."
+             simulated {runs} times for each row, with sanlock 5.1.1. The table shows how long a volume is down \
+             after its host is lost, and in an outage of {outage_seconds} s on that host, if another host keeps \
+             trying to activate it. Resets are counted for the outage."
         );
         let rows = self.choices.iter().map(row).collect();
         let caution = if is_verbose { self.fencing_needs.clone() } else { lvm::fencing_caution() };

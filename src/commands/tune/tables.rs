@@ -128,7 +128,7 @@ fn cluster_losses(answer: &Answer, outages: &Outages, arguments: &Arguments) -> 
 
 /// Says whether the values of multipath's `no_path_retry` that vdsm documents fit their io_timeouts.
 fn rows_of_vdsm(answer: &Answer) -> String {
-    let mut text = "vdsm documents these values, each for an outage of some length:\n".to_owned();
+    let mut text = "vdsm documents these values, by outage length:\n".to_owned();
     for (io_timeout, retries, outage) in VDSM {
         let setting = Setting { io_timeout: f64::from(io_timeout), watchdog: answer.current_row().setting.watchdog };
         let fits = Retries::new(retries).verdict(&setting);

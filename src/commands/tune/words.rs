@@ -114,7 +114,7 @@ fn todays_timeouts(study: &Study<'_>) -> Vec<String> {
     let mut notes = Vec::new();
     if differs {
         notes.push(format!(
-            "Hosts have different io_timeouts, up to {seconds}: while they do, two hosts can own one lease."
+            "Hosts have different io_timeouts, up to {seconds}: until they match, two hosts can own one lease."
         ));
     } else if stated {
         notes.push(format!("The hosts have io_timeout {seconds} today."));
@@ -122,12 +122,12 @@ fn todays_timeouts(study: &Study<'_>) -> Vec<String> {
     let (today, advised) = (study.answer.watchdog_today, study.answer.chosen_row().setting.watchdog);
     match logged_watchdogs(study) {
         Some((shortest, longest)) if shortest != longest => notes.push(format!(
-            "Hosts have different watchdog timeouts, from {shortest} to {longest} s: while they do, two hosts can own \
-             one lease. The figures are for {advised} s."
+            "Hosts have different watchdog timeouts, from {shortest} to {longest} s: until they match, two hosts can \
+             own one lease. The figures are for {advised} s."
         )),
         _ if today != advised => {
             notes.push(format!(
-                "The watchdog timeout is taken to be {today} s today, and {advised} s after the change."
+                "The watchdog timeout is assumed to be {today} s today, and {advised} s after the change."
             ));
         }
         _ if is_watchdog_known(study) => {
@@ -172,7 +172,7 @@ pub(super) fn not_tested(study: &Study<'_>, detail: Detail) -> Vec<String> {
     let mut sentences = vec![match tested {
         Some(tested) => tested + " It adds no safety margin.",
         None if answer.recommended.is_some() => "The advice is calculated, and adds no safety margin.".to_owned(),
-        None => "This answer is not based on a test of your hosts.".to_owned(),
+        None => "This result is not based on a test of your hosts.".to_owned(),
     }];
     let assumed = assumptions(study);
     if !assumed.is_empty() {
@@ -183,7 +183,7 @@ pub(super) fn not_tested(study: &Study<'_>, detail: Detail) -> Vec<String> {
     }
     if answer.recommended.is_some() && answer.statement.is_none() {
         let options = if answer.is_for_lvm { "--lvm --storage iscsi" } else { "--product ovirt --storage nfs" };
-        sentences.push(format!("To have the advice simulated, describe your cluster, as in `{options}`."));
+        sentences.push(format!("To simulate the advice, describe your cluster, as in `{options}`."));
     }
     sentences
 }
@@ -220,8 +220,8 @@ fn assumptions(study: &Study<'_>) -> Vec<String> {
         if let Some(seconds) = outages.stated_length() {
             let iscsi = Transport::Iscsi.usual_reconnect_seconds().unwrap_or_default();
             assumed.push(format!(
-                "that the {seconds} s include the time that hosts need to reconnect (up to {iscsi} s with iSCSI on one \
-                 test cluster)"
+                "a total outage of {seconds} s. That must include the time to reconnect, which was up to {iscsi} s on \
+                 one iSCSI test cluster"
             ));
         }
     }

@@ -10,9 +10,9 @@ use reports::account::{Harm, harm};
 use reports::what_if::sweep::{Badness, Choice, Point, PointRuns, SweptFile};
 use reports::what_if::{Column, Comparison, Estimate};
 use scenarios::acceptance::Acceptance;
-use scenarios::{Experiment, ProfileName, RunId, RunKind, Scenario, Settings, SplitBrainSearch, moments};
+use scenarios::{Experiment, RunId, RunKind, Scenario, Settings, SplitBrainSearch, moments};
 use std::ops::Range;
-use tune::hazard::is_open_to_newcomers;
+use tune::hazard::is_open_after_upgrade;
 use tune::scripted;
 
 const OPEN_AFTER_UPGRADE: &str =
@@ -98,7 +98,7 @@ impl<'a> FileSweep<'a> {
         let runs = PointRuns::new(variant, profile, &sample, gate.as_ref());
         let needs_newer_sanlock = self.frame.needs_newer_sanlock(&column);
         let hazard = self.work.hazards_of(variant).first().map(|hazard| hazard.words());
-        let is_open = needs_newer_sanlock && is_open_to_newcomers(variant, ProfileName::Sanlock51, column.io_timeout);
+        let is_open = needs_newer_sanlock && is_open_after_upgrade(variant);
         let mut point = Point::new(runs, &column, hazard.or(is_open.then_some(OPEN_AFTER_UPGRADE)));
         let failure = gate.as_ref().and_then(|gate| gate.failure.as_ref());
         let (worst, property) = match runs.worst() {

@@ -77,7 +77,7 @@ pub(super) fn print_sweep(
     }
     let mut tables = vec![(String::new(), sweep.table(is_verbose))];
     if sweep.is_grid() && sweep.failover_curve().is_some() {
-        tables[0].0 = "A good pair shows the time of its failover, and another why it is not good:\n".to_owned();
+        tables[0].0 = "Each cell shows the failover time if the pair is good, or else why it is not:\n".to_owned();
     } else if is_verbose && !sweep.is_grid() && sweep.files.len() > 1 {
         tables.extend((0..sweep.files.len()).map(|file| (sweep.name_of(file) + ":\n", sweep.table_of(file, true))));
     }

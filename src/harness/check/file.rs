@@ -46,7 +46,7 @@ impl<'a> FileSubject<'a> {
         let has_contest = self.scenario.hosts.len() > 1
             && (self.profile != ProfileName::WithoutLeases || !self.scenario.vms.is_empty());
         (self.scenario.check.is_none() && !has_contest)
-            .then(|| Skipped::new(self.scenario, self.profile, "no two hosts ask for a lease".to_owned()))
+            .then(|| Skipped::new(self.scenario, self.profile, "no two hosts request a lease".to_owned()))
     }
 
     /// Searches the file's own world, or else the derived ones.

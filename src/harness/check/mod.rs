@@ -10,6 +10,7 @@ pub(crate) mod releases;
 pub(crate) mod search;
 pub(crate) mod spaces;
 pub(crate) mod stuck;
+mod warnings;
 
 #[cfg(feature = "mutants")]
 pub(crate) use counterexample::PathForm;

@@ -53,7 +53,7 @@ impl FileSubject<'_> {
     /// Fails with the reason why the proof does not apply.
     fn ballot_proof(&self, answer: &Answer) -> Result<BallotProof, String> {
         let derived = self.derived().ok().filter(|_| self.profile != ProfileName::WithoutLeases);
-        let beyond = derived.ok_or("no two hosts ask for a lease")?.beyond_proof();
+        let beyond = derived.ok_or("no two hosts request a lease")?.beyond_proof();
         if !beyond.is_empty() {
             return Err(format!("it does not cover these parts of the file: {}", beyond.join(", ")));
         }
@@ -62,8 +62,9 @@ impl FileSubject<'_> {
         let proof = BallotProof::new(case.setup.into()).map_err(|unsupported| unsupported.to_string())?;
         let is_of_ballots = answer.proof.derived.as_ref().is_none_or(|it| it.deciding_kind() == WorldKind::Ballots);
         match answer.judged.property.as_deref() {
+            _ if answer.judged.has_own_failure() => Err("leaselab itself failed in another search".to_owned()),
             Some(id) if !(is_of_ballots && BallotReport::covers(id)) => Err(format!(
-                "a search violates {id} in a way that the proof does not cover, so its assumptions may not hold"
+                "a search violates {id} in a way that the abstract search omits, so its assumptions may not hold"
             )),
             _ => Ok(proof),
         }

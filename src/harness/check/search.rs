@@ -20,7 +20,7 @@ use model::checker::search::{OnProgress, Options, Order, Outcome, Path, Progress
 use model::checker::{Finding, Searched as Whole, Space, stateright};
 use model::history::Property;
 use reports::proof::{Checker, Proof};
-use reports::results::{CheckResult, Expectation};
+use reports::results::CheckResult;
 use reports::searched::{Owners, Search, SearchExtent, Searched};
 use scenarios::origin::is_own;
 use scenarios::{Case, CheckPlan, Claim, Expected, Gaps, ProfileName, Ruling, Scenario, Trace};
@@ -201,39 +201,6 @@ impl Answer {
         self.property().is_some_and(|broken| broken != Property::Exclusion)
     }
 
-    /// Returns the warnings about a user's world.
-    pub(crate) fn warnings(&self, world: &Scenario) -> impl Iterator<Item = String> {
-        let is_split_brain = |id: &&str| Property::from_id(id).is_some_and(|it| it.rule().is_split_brain);
-        let accepts_one =
-            self.ruling == Ruling::ViolatedAsExpected && self.judged.expected_properties.iter().any(is_split_brain);
-        let by_invariant = (accepts_one && world.check.is_some() && is_own(world))
-            .then_some("A world accepts a split brain by invariant, whatever its cause.");
-        self.untested_owners(world).into_iter().chain(by_invariant).map(str::to_owned).chain(self.stale_count(world))
-    }
-
-    fn stale_count(&self, world: &Scenario) -> Option<String> {
-        let searched = self.judged.searched.as_ref().filter(|_| self.ruling == Ruling::Holds)?;
-        let found = searched.unique_states;
-        let expected = searched.expected_states.filter(|expected| *expected != found)?;
-        Some(format!(
-            "Warning: expected {expected} unique states, found {found}. The file or leaselab has changed. To update \
-             the count: leaselab expect {}",
-            crate::selection::word(world)
-        ))
-    }
-
-    /// Returns a warning if a user's world has passed by a lesser violation that it expects. Such a world may be endless
-    /// behind that violation, so only the user can ask for more.
-    fn untested_owners(&self, world: &Scenario) -> Option<&'static str> {
-        let may_hide_them = self.may_hide_split_brain
-            && self.has_lesser_violation()
-            && self.proof.rules.contains(&Property::Exclusion.id());
-        (may_hide_them && world.check.is_some() && is_own(world) && self.judged.standing == Expectation::Expected).then_some(
-            "Warning: the search has ended at the expected violation. To search on for two owners, give `leaselab check` \
-             the option --property I-EX.",
-        )
-    }
-
     pub(crate) fn property(&self) -> Option<Property> {
         self.judged.property.as_deref().and_then(Property::from_id)
     }
@@ -278,7 +245,7 @@ pub(crate) fn search(
             answer
                 .proof
                 .untested
-                .push("The search was made of random walks, and counts each of their steps as a state.".to_owned());
+                .push("The search consisted of random walks, and counts each of their steps as a state.".to_owned());
             answer
         }
         AnySpace::Ballots(space) => {
@@ -558,7 +525,9 @@ fn extent<S: Space>(
     match (&outcome.stopped, erased) {
         // A tick that is long beside its timeouts lets each of its joins fail.
         (None, None) if has_seen_all && subject.scenario.contender().is_some() && outcome.owning.hosts[1] == 0 => {
-            SearchExtent::Cut("the contender never gets the lease, so try a shorter tick: the search ended".to_owned())
+            SearchExtent::Cut(
+                "the contender never acquires the lease, so try a shorter tick: the search ended".to_owned(),
+            )
         }
         (None, None) => SearchExtent::ToItsEnd,
         (None, Some(step)) => SearchExtent::Cut(format!(
@@ -613,7 +582,7 @@ fn proof_of<S: Whole>(
     for bound in space.bounds().iter().filter(|bound| bound.reached) {
         let what = bound.what.replace(
             "joins of a host id beside an outstanding older write",
-            "attempts to take a host id while an earlier write to it is still on its way",
+            "attempts to take a host id while an earlier write to it is still in flight",
         );
         proof.untested.push(format!("The search also assumes this: {what}."));
     }

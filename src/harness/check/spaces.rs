@@ -111,7 +111,7 @@ pub(super) fn with_space<R>(
         let watched = space.watched();
         if let Some(only) = only.filter(|only| !watched.contains(only)) {
             let ids = watched.iter().map(|property| property.id()).collect::<Vec<_>>().join(", ");
-            return Err(bad(format!("expected a --property that this world can break ({ids}), found {only}")));
+            return Err(bad(format!("expected a --property that this world can violate ({ids}), found {only}")));
         }
         Ok(work(space, &case))
     })

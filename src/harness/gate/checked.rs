@@ -1,7 +1,7 @@
 //! One verdict of the gate, and the search for a worse violation than its first.
 
-use super::minimum::GateOptions;
-use super::plan::{SEARCH, is_of_user};
+use super::options::GateOptions;
+use super::plan::SEARCH;
 use super::variation::Variation;
 use crate::harness::budget::Budget;
 use crate::harness::campaigns::{self, CampaignOptions, Judged, Seeds, Subject, violated_property};
@@ -18,7 +18,7 @@ use reports::outcome::lacks_expected_violation;
 use reports::results::{CheckResult, Expectation, Extent, WitnessAdvice};
 use reports::tested::TestedIn;
 use reports::verdict::CampaignFacts;
-use scenarios::origin::is_own;
+use scenarios::origin::{is_of_user, is_own};
 use scenarios::{Case, ProfileName, Ruling, RunRequest, Scenario, Tested, Trace};
 use std::sync::OnceLock;
 
@@ -166,6 +166,8 @@ impl<'a> GateCheck<'a> {
         matches!(self.judged.advice, Some(WitnessAdvice::Stale(_)))
             && self.judged.standing != Expectation::Unexpected
             && self.invocation.changes().is_empty()
+            // If other seeds have replaced all witnesses, a wrong verdict has another reason.
+            && !(self.is_wrong() && self.lost_violations().is_empty())
     }
 
     /// Returns the invariants of the stale witnesses that no other seed has replaced.

@@ -2,7 +2,7 @@
 //! a verdict of the one that fails.
 
 use super::checked::GateCheck;
-use super::minimum::GateOptions;
+use super::options::GateOptions;
 use super::variation::{Variation, VariedScenarios};
 use crate::harness::campaigns::{Seeds, Subject};
 use crate::harness::supervisor::{Supervisor, Update};
@@ -30,8 +30,9 @@ pub(super) fn try_all<'a>(
 ) -> (GateCheck<'a>, u64) {
     let subject @ Subject { scenario, profile } = Subject { scenario: passed.scenario, profile: passed.profile };
     supervisor.update(Update::Step(format!("{subject}: further runs")));
-    let (experiment, options) =
+    let (mut experiment, options) =
         (Experiment::of(scenario, profile), gate.campaign(Seeds::Range(seeds.clone()), profile));
+    experiment.is_profile_chosen = gate.is_profile_chosen;
     let (prepare, on_run) = (|case: &mut Case<'_>| options.prepare(case), || supervisor.update(Update::FurtherRun));
     let (may_begin, may_go_on) = (|| supervisor.may_begin(), || supervisor.may_go_on());
     let mut runner = Runner::new(gate.jobs);

@@ -4,7 +4,7 @@
 
 use super::checked::GateCheck;
 use super::further;
-use super::minimum::GateOptions;
+use super::options::GateOptions;
 use super::plan::{Generated, Selection, is_general};
 use super::variation::Variation;
 use crate::harness::budget::Budget;

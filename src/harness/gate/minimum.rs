@@ -3,10 +3,11 @@
 //! A subject that must hold gets its campaign in two steps: a few first seeds with the pinned ones, and later the rest.
 //! A subject that expects violations runs its witnesses, and if it is a user's file, that campaign as well.
 
-use super::checked::{GateCheck, own_tested};
+use super::checked::GateCheck;
+use super::findings::Findings;
+use super::options::{GROWTH_MAX, GateOptions, WORLDS_MEMORY};
 use super::plan::{DEEP_WORLDS, PROVED_WORLD};
-use super::plan::{Depth, Generated, SEARCH, Selection, Step, Steps, USUAL_ACTIONS, is_of_user};
-use super::regressions::Regression;
+use super::plan::{Depth, Generated, SEARCH, Selection, Step, Steps, USUAL_ACTIONS};
 use super::variation::VariedScenarios;
 use super::{further, guided, variants};
 use crate::harness::campaigns::{self, CampaignOptions, GrowingCampaign, Judged, Seeds, Subject};
@@ -15,14 +16,9 @@ use crate::harness::check::{self, Answer, CheckerChoice, is_for_stateright};
 use crate::harness::supervisor::{Supervisor, Update};
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;
-use lease_core::mutants::Mutant;
-use lease_core::printable::shown;
 use model::checker::search::{Order, Stop};
-use model::excuse::Excused;
 use model::history::Property;
-use reports::results::{CampaignVerdict, CheckResult, Counts, Expectation};
-use reports::scope::Skipped;
-use reports::{faults, verdict};
+use reports::results::{CampaignVerdict, Expectation};
 use scenarios::conversations::{
     Conversation, Different, broken_timelines_in, conversations, conversations_of_sanlock_5,
 };
@@ -31,203 +27,6 @@ use scenarios::sequences::{self, Search};
 use scenarios::{Case, Policy, ProfileName, Scenario, map_in_parallel};
 use std::collections::BTreeMap;
 use std::mem::discriminant;
-use std::ops::Range;
-
-/// A bug in the engine may enlarge a state space. The search stops when the space has this many times the expected
-/// states.
-pub(crate) const GROWTH_MAX: u64 = 4;
-/// The memory for a search, in bytes.
-pub(crate) const WORLDS_MEMORY: u64 = 2 << 30;
-
-#[derive(Clone, Copy)]
-pub(crate) struct GateOptions {
-    pub(crate) depth: Depth,
-    /// Where the seeds of each scenario begin.
-    pub(crate) first_seed: u64,
-    /// How many seeds each scenario gets. `None`: that depends on its cost.
-    pub(crate) seed_count: Option<u64>,
-    /// The number of threads.
-    pub(crate) jobs: usize,
-    /// Whether all checks are skipped, to see that the canary notices that.
-    pub(crate) blind: bool,
-    /// Whether the gate ends at the first wrong verdict that is not stale.
-    pub(crate) fail_fast: bool,
-    /// A deliberate bug in the hardened engine, to see that the gate finds it.
-    pub(crate) mutant: Option<Mutant>,
-}
-
-impl GateOptions {
-    pub(crate) fn new(depth: Depth, jobs: usize) -> GateOptions {
-        GateOptions { depth, first_seed: 0, seed_count: None, jobs, blind: false, fail_fast: false, mutant: None }
-    }
-
-    pub(crate) fn with_seeds(self, seeds: Option<Range<u64>>) -> GateOptions {
-        seeds.map_or(self, |it| GateOptions { first_seed: it.start, seed_count: Some(it.end - it.start), ..self })
-    }
-
-    /// Returns the seeds that the user has chosen, or else the `usual` number of them.
-    pub(crate) fn seeds(self, usual: u64) -> Range<u64> {
-        self.first_seed..self.first_seed.saturating_add(self.seed_count.unwrap_or(usual))
-    }
-
-    /// Returns the options for a campaign over these seeds under a profile, with the gate's threads, deliberate bug and
-    /// `blind`.
-    pub(crate) fn campaign(self, seeds: Seeds, profile: ProfileName) -> CampaignOptions {
-        CampaignOptions { blind: self.blind, mutant: self.mutant_of(profile), ..CampaignOptions::new(seeds, self.jobs) }
-    }
-
-    /// Returns the deliberate bug for runs under this profile. `None` for all profiles but `hardened`.
-    pub(crate) fn mutant_of(self, profile: ProfileName) -> Option<Mutant> {
-        self.mutant.filter(|_| profile == ProfileName::Hardened)
-    }
-}
-
-#[derive(Default)]
-pub(crate) struct Findings<'a> {
-    /// The verdicts of all campaigns and searches so far, right and wrong.
-    pub(crate) checked: Vec<GateCheck<'a>>,
-    /// The answers and timelines that differ from the recorded ones.
-    pub(crate) different: Vec<Different>,
-    /// How many runs the guided searches and the variants have made.
-    pub(crate) further_runs: u64,
-    /// How many of them a budget has paid for. `None`: there was none.
-    pub(crate) runs_of_budget: Option<u64>,
-    /// What the checks have not judged in the further runs.
-    pub(crate) further_excused: Excused,
-    /// How many sequences have run, by their number of steps.
-    pub(crate) sequences: Vec<u64>,
-    /// The worlds whose searches have ended at the gate's bound, without a violation.
-    pub(crate) bounded_searches: Vec<Subject<'a>>,
-    /// The scenarios from which worlds were to be derived, and cannot be.
-    pub(crate) without_worlds: Vec<Skipped>,
-    /// An undecided result for each subject and trace that an interrupt or `fail_fast` has left without a verdict.
-    pub(crate) unfinished: Vec<CheckResult>,
-}
-
-impl<'a> Findings<'a> {
-    pub(crate) fn add_unfinished(&mut self, Subject { scenario, profile }: Subject<'_>) {
-        let is_its = |check: &GateCheck<'_>| check.scenario.file == scenario.file && check.profile == profile;
-        if !self.checked.iter().any(is_its) {
-            self.unfinished.push(verdict::interrupted(&scenario.name, profile, scenario.expected(profile)));
-        }
-    }
-
-    /// Returns a line for each warning about the user's scenarios, worlds and traces.
-    pub(crate) fn warnings(&self) -> String {
-        let searched = self.checked.iter().filter(|check| check.answer.is_some()).map(|check| check.scenario);
-        let mut lines = Vec::new();
-        for world in searched.chain(self.bounded_searches.iter().map(|it| it.scenario)).filter(|world| is_own(world)) {
-            for line in world.without_effect().iter().map(|sentence| format!("{}: {sentence}\n", shown(&world.name))) {
-                if !lines.contains(&line) {
-                    lines.push(line);
-                }
-            }
-        }
-        for Skipped { scenario, profile, why, .. } in &self.without_worlds {
-            lines.push(format!("{} ({profile}) was not model-checked: {why}.\n", shown(scenario)));
-        }
-        for check in &self.checked {
-            for warning in check.answer.iter().flat_map(|answer| answer.warnings(check.scenario)) {
-                lines.push(format!("{}: {warning}\n", shown(&check.scenario.name)));
-            }
-            if let lost @ [_, ..] = &check.lost_violations()[..]
-                && !check.is_wrong()
-            {
-                let (name, profile, lost) = (shown(&check.scenario.name), check.profile, lost.join(" and "));
-                lines.push(format!("{name}: [expect] accepts {lost}, which no run under {profile} has shown.\n"));
-            }
-            if let Some(derived) = check.answer.as_ref().and_then(|answer| answer.proof.derived.as_ref()) {
-                lines.extend(
-                    (derived.first_lines() + &derived.warnings())
-                        .lines()
-                        .map(|line| format!("{}: {line}\n", shown(&check.scenario.name))),
-                );
-                lines.dedup();
-            }
-            if is_of_user(check.scenario) && check.answer.is_none() && check.retested.is_none() {
-                for reason in faults::without_effect(check.scenario, check.profile, &check.judged.counts) {
-                    lines.push(format!("{}: {reason}\n", shown(&check.scenario.name)));
-                }
-                lines.dedup();
-            }
-            lines
-                .extend(check.warnings.iter().map(|warning| format!("{}: {warning}\n", shown(&check.judged.scenario))));
-        }
-        reports::tested::lines(&own_tested(&self.checked)) + &lines.concat()
-    }
-
-    /// Returns a line for each campaign of a user's file that has passed with accepted failures.
-    pub(crate) fn accepted(&self) -> String {
-        let mut text = String::new();
-        for check in self.checked.iter().filter(|check| !check.is_wrong() && check.tested.has_runs()) {
-            let subject = Subject { scenario: check.scenario, profile: check.profile };
-            // The search of a budget adds a verdict of its own.
-            let is_overruled = |it: &GateCheck<'_>| {
-                it.is_wrong() && (&it.scenario.file, it.profile) == (&check.scenario.file, check.profile)
-            };
-            if subject.goes_past_expected() && !self.checked.iter().any(is_overruled) {
-                let has_fixes = !subject.acceptance().bugs().is_empty() && check.scenario.external.is_none();
-                let fixed = if has_fixes { " With the accepted bugs fixed, no run had a split brain." } else { "" };
-                let count = reports::accepted::count(&check.tested, check.accepted_hard_cases);
-                text += &format!("{}: {count}{fixed}\n", shown(&subject.to_string()));
-            }
-        }
-        text
-    }
-
-    /// Returns the line about the faults in the runs of the user's scenarios. Empty: they had none.
-    pub(crate) fn faults(&self) -> String {
-        let mut counts = Counts::default();
-        for check in self.checked.iter().filter(|check| is_of_user(check.scenario) && check.retested.is_none()) {
-            counts.add(&check.judged.counts);
-        }
-        faults::line(counts.fired, counts.seeds).map_or(String::new(), |line| line + "\n")
-    }
-
-    /// Returns a sentence if there are settings, and work to which they do not apply.
-    pub(crate) fn unused_settings(&self, invocation: &Invocation) -> Option<&'static str> {
-        let has_fixed_settings = !self.bounded_searches.is_empty()
-            || self.checked.iter().any(|check| check.scenario.check.is_some() || check.retested.is_some());
-        (invocation.settings.is_some() && has_fixed_settings).then_some(crate::settings::SettingOptions::UNUSED)
-    }
-
-    /// Adds the verdicts of these traces.
-    pub(crate) fn test_traces(&mut self, traces: &'a [Regression], fail_fast: bool, supervisor: &dyn Supervisor) {
-        for trace in traces {
-            if fail_fast && self.has_failed_fast() {
-                self.unfinished.push(trace.interrupted());
-                continue;
-            }
-            match trace.check(supervisor) {
-                Some(check) => self.checked.push(check),
-                None => self.unfinished.push(trace.interrupted()),
-            }
-        }
-    }
-
-    /// Removes the results of the `canary` from the verdicts, and returns them. Unless all have passed, they stay.
-    pub(crate) fn take_self_tests(&mut self, canary: &Scenario) -> Vec<CheckResult> {
-        let count = self.checked.iter().take_while(|check| std::ptr::eq(check.scenario, canary)).count();
-        if self.checked[..count].iter().all(|check| check.judged.standing == Expectation::Expected) {
-            self.checked.drain(..count).map(|check| check.judged).collect()
-        } else {
-            Vec::new()
-        }
-    }
-
-    pub(crate) fn has_wrong_verdict(&self) -> bool {
-        self.checked.iter().any(GateCheck::is_wrong)
-    }
-
-    /// See [`GateCheck::ends_fast_gate`].
-    pub(crate) fn has_failed_fast(&self) -> bool {
-        self.checked.iter().any(GateCheck::ends_fast_gate)
-    }
-
-    pub(crate) fn is_red(&self) -> bool {
-        !self.different.is_empty() || self.has_wrong_verdict()
-    }
-}
 
 /// Runs the fixed minimum for these scenarios: first the canary, then the steps of the plan. Ends early after an
 /// interrupt, or with `fail_fast` after a failure.
@@ -238,6 +37,7 @@ pub(crate) fn run<'a>(
     invocation: &Invocation,
     supervisor: &dyn Supervisor,
 ) -> Result<Findings<'a>, Misuse> {
+    let options = GateOptions { is_profile_chosen: selection.profile.is_some(), ..options };
     let mut gate = Gate::new(&selection.varied, options, invocation, supervisor);
     let self_tests = canary::run(&ProfileName::ENGINES, options.jobs, options.blind, supervisor);
     for (profile, judged) in ProfileName::ENGINES.into_iter().zip(self_tests) {

@@ -8,7 +8,7 @@ use crate::harness::campaigns::{Judged, Subject};
 use crate::misuse::Misuse;
 use model::checker::plan::Plan;
 use scenarios::acceptance::Acceptance;
-use scenarios::origin::{Provenance, is_changed, is_own, provenance};
+use scenarios::origin::{Provenance, is_of_user, is_own, provenance};
 use scenarios::{
     CheckPlan, Expected, Mix, ProfileName, Scenario, catalogue, generated_template, generated_template_5, variants,
     worlds,
@@ -152,11 +152,6 @@ impl Depth {
 /// profile.
 fn is_main(subject: Subject<'_>) -> bool {
     subject.profile == ProfileName::Hardened || is_of_user(subject.scenario)
-}
-
-/// Whether a scenario is about the user's hosts: it is their own file, or has their settings.
-pub(crate) fn is_of_user(scenario: &Scenario) -> bool {
-    is_own(scenario) || is_changed(scenario)
 }
 
 /// Whether a scenario is about no particular failure: it has many kinds of faults, and no script.

@@ -88,7 +88,7 @@ impl Inputs {
         }
         let files = files_in(path, traces::has_name_of_trace)?;
         if files.is_empty() {
-            self.warnings.push(format!("the folder {} has nothing to test", shown(&*path.to_string_lossy())));
+            self.warnings.push(format!("the directory {} has nothing to test", shown(&*path.to_string_lossy())));
         }
         files.iter().for_each(|file| reads::note(file));
         self.traces.extend(files);

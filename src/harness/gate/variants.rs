@@ -3,7 +3,7 @@
 //! A variant need not reach each event and fault of its scenario, so only a violation is a verdict.
 
 use super::guided::Searched;
-use super::minimum::GateOptions;
+use super::options::GateOptions;
 use super::plan::Depth;
 use crate::harness::campaigns::{CampaignOptions, GrowingCampaign, Seeds, Subject};
 use crate::harness::supervisor::Supervisor;

@@ -260,11 +260,11 @@ fn a_changed_command_is_noticed() {
 }
 
 #[test]
-#[should_panic(expected = "expected \"No rule was broken in 3 runs.\"")]
+#[should_panic(expected = "expected \"No invariant was violated in 3 runs.\"")]
 fn changed_output_is_noticed() {
     follow_console(
         &Page::made_up(""),
         root(),
-        "\n$ leaselab simulate daemon-crash --seeds 0..2\nNo rule was broken in 3 runs.\n",
+        "\n$ leaselab simulate daemon-crash --seeds 0..2\nNo invariant was violated in 3 runs.\n",
     );
 }

@@ -36,7 +36,7 @@ fn check_counts(page: &Page) {
                 "scenarios" | "worlds" | "properties" | "behaviours" | "mutants" | "faults" => {
                     vec![listed(noun).len() as u64]
                 }
-                "rules" => vec![listed("properties").len() as u64],
+                "rules" | "invariants" => vec![listed("properties").len() as u64],
                 "states" => words.iter().copied().filter_map(states).collect(),
                 "failures" => vec![Page::read("docs/reference/catalogue.md").table("Scenarios with VMs").len() as u64],
                 "conversations" => {

@@ -51,14 +51,14 @@ pub(crate) fn check_fault_model() {
             let is_world = example.starts_with("check-");
             let mut arguments = if is_world { format!("check {example}") } else { example.to_owned() };
             if row[3].starts_with("hardened` holds") {
-                check(&arguments, if is_world { "No rule" } else { "No split brain" });
+                check(&arguments, if is_world { "No invariant" } else { "No split brain" });
                 arguments += " --profile sanlock_3_8_5";
             }
             check(&arguments, "is violated");
         }
     }
     // A cell with a whole command is run with the rest of its page.
-    for row in page.table("Rules").iter().filter(|row| !row[2].is_empty() && !row[2].contains(' ')) {
+    for row in page.table("Invariants").iter().filter(|row| !row[2].is_empty() && !row[2].contains(' ')) {
         check(&simulate(&page, row[2]).replace("PROPERTY", row[0]), &format!("{} is violated", row[0]));
     }
 }

@@ -40,7 +40,7 @@ fn these_findings_do_not_depend_on_the_connection() {
 fn a_kill_during_a_request_frees_the_locks_only_on_a_second_connection() {
     let here = &folder("killed-both-ways");
     for (_, program) in releases() {
-        for (connection, words) in [("second", "I-LV is violated"), ("registered", "I-LV was not broken")] {
+        for (connection, words) in [("second", "I-LV is violated"), ("registered", "I-LV was not violated")] {
             let file = write_asking_on(connection, "lvm-daemon-killed-in-a-request", here);
             let simulate = format!("simulate {file} --seeds 0..1 --property I-LV --sanlock {program}");
             says(here, &simulate, i32::from(connection == "second"), words);

@@ -58,7 +58,7 @@ fn a_difference_is_reviewed_and_counts_as_accepted_until_it_changes() {
     ["none", "code", "other-code"].into_iter().for_each(|mistake| with_mistake(here, mistake));
     let gate =
         |rest: &str| format!("gate --only garbage-mid-hold:1 --baseline ./none --cache cache --sanlock ./{rest}");
-    says(here, &gate("none --strict"), 0, "The run is as the baseline's");
+    says(here, &gate("none --strict"), 0, "The run matches the baseline's");
     says(here, &gate("code --report pages"), 0, "An answer differs from the baseline's");
     assert!(read(&here.join("pages/garbage-mid-hold_1.html")).contains("owned by another (-244)"));
     says(here, &gate("code --strict"), 1, "RED");

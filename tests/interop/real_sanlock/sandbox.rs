@@ -9,7 +9,7 @@ use std::time::Duration;
 fn a_wrong_program_is_refused_in_one_line() {
     let here = &folder("real-wrong");
     says(here, "gate --sanlock ./missing", 2, "install the package sanlock");
-    says(here, "gate --sanlock .", 2, "found a folder");
+    says(here, "gate --sanlock .", 2, "found a directory");
     if sanlock_is_installed() {
         says(here, "gate --sanlock /bin/true", 2, "expected sanlock 3.8.5 or newer");
         says(here, "gate --sanlock sanlock --wdmd /usr/sbin/sanlock", 2, "expected wdmd");

@@ -25,7 +25,7 @@ pub fn merge_restart_notes(findings: &mut Vec<Finding>) {
 pub fn merge_weak_points(findings: &mut Vec<Finding>) {
     let notes = findings.extract_if(.., |finding| general_weak_point(finding).is_some()).collect::<Vec<_>>();
     let Some(first) = notes.first() else { return };
-    let flaws = counted(notes.len() as u64, "known flaw");
+    let flaws = counted(notes.len() as u64, "known bug");
     let mut what = format!("sanlock 5 has {flaws} that may apply to the kind of lease used here");
     if notes.iter().filter_map(general_weak_point).any(|point| point.gives_two_owners()) {
         what += ". At worst, two hosts own one lease";
@@ -34,7 +34,7 @@ pub fn merge_weak_points(findings: &mut Vec<Finding>) {
     if notes.iter().any(|note| note.place != first.place) {
         place += ", among others";
     }
-    findings.push(Finding::note("weak-points", place, what).advise("add --weak-points to see each flaw, with advice"));
+    findings.push(Finding::note("weak-points", place, what).advise("add --weak-points to see each bug, with advice"));
     findings.sort();
 }
 

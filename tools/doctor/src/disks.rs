@@ -121,7 +121,7 @@ fn read_folder(folder: &Path, others: &mut Others<'_>, news: &mut dyn FnMut(&str
         }
     }
     if !others(folder, &[], news)? && all.volumes.is_empty() {
-        let why = format!("expected lease disks in this folder, found {} files without leases", paths.len());
+        let why = format!("expected lease disks in this directory, found {} files without leases", paths.len());
         Err(Unreadable { name: folder.display().to_string(), why })
     } else {
         Ok(all)

@@ -58,7 +58,7 @@ fn describe_text(start: &[u8]) -> Option<String> {
         let short = line.trim().chars().take(60).collect::<String>();
         format!(
             "a text that begins with {short:?}. doctor also reads logs, and saved outputs such as that of `sanlock \
-             client status -D`. To check configuration files, give the folder that has them: leaselab doctor \
+             client status -D`. To check configuration files, give the directory that has them: leaselab doctor \
              --etc FOLDER"
         )
     })

@@ -72,7 +72,7 @@ fn summary(setups: &Setups, others: &[WeakPoint], place: String) -> Option<Findi
     let (kind, what, advice) = match (unknown, others.len()) {
         (None, 0) => return None,
         (None, _) => {
-            ("weak-points", format!("this release and kind of lease have the weak points {names}"), each.to_owned())
+            ("weak-points", format!("this release and kind of lease have the known bugs {names}"), each.to_owned())
         }
         (Some(unknown), 0) => (
             "weak-points-unknown",
@@ -80,7 +80,7 @@ fn summary(setups: &Setups, others: &[WeakPoint], place: String) -> Option<Findi
             "the output of `sanlock client status -D` shows both".to_owned(),
         ),
         (Some(unknown), count) => {
-            ("weak-points-unknown", format!("{unknown}; {count} known weak points may apply"), each.to_owned())
+            ("weak-points-unknown", format!("{unknown}; {count} known bugs may apply"), each.to_owned())
         }
     };
     Some(Finding::note(kind, place, what).advise(advice))

@@ -61,7 +61,7 @@ fn the_configuration_is_found_in_an_archive() {
         Configuration::read(&file)
             .expect_err("it is a file")
             .to_string()
-            .contains("found a file: give the folder that it is in")
+            .contains("found a file: give the directory that it is in")
     );
 }
 

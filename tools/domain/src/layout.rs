@@ -91,7 +91,7 @@ impl Domain {
     /// If the folder exists or cannot be written, or vdsm has no such domain.
     pub fn make(&self, folder: &Path) -> Result<(), ImageError> {
         self.validate().map_err(|(expected, found)| file_error(folder, expected, found))?;
-        std::fs::create_dir(folder).map_err(|error| file_error(folder, "the name of a new folder", error))?;
+        std::fs::create_dir(folder).map_err(|error| file_error(folder, "the name of a new directory", error))?;
         self.create_volumes(folder).inspect_err(|_| _ = std::fs::remove_dir_all(folder))
     }
 

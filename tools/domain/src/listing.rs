@@ -74,7 +74,7 @@ fn sorted_entries(folder: &Path) -> Result<Vec<PathBuf>, ImageError> {
         return Ok(Vec::new());
     }
     let paths = folder.read_dir().and_then(|all| all.map(|entry| Ok(entry?.path())).collect());
-    let mut paths: Vec<_> = paths.map_err(|error| file_error(folder, "a readable folder", error))?;
+    let mut paths: Vec<_> = paths.map_err(|error| file_error(folder, "a readable directory", error))?;
     paths.sort();
     Ok(paths)
 }

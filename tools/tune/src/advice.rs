@@ -23,8 +23,8 @@ pub fn warning(io_timeout: u32, watchdog: f64) -> Option<String> {
         let condition = if is_usual { String::new() } else { format!(" and a watchdog timeout of {watchdog} s") };
         format!(
             "Warning: with sanlock 5.1.1{condition}, do not use an io_timeout above {longest}. That release has a \
-             bug: a host that has just joined the cluster can then take the lease of a healthy host although nothing \
-             has failed, and both keep it. This can happen with oVirt and libvirt, and with LVM only on very slow \
+             bug: a host that has just joined the cluster can then take the lease of a healthy host even without a \
+             fault, and both keep it. This can happen with oVirt and libvirt, and with LVM only on very slow \
              storage. sanlock 3.8.5 does not have this bug."
         )
     })
@@ -154,7 +154,7 @@ impl Advice {
     pub(crate) fn reason_about(&self, subject: &str) -> String {
         let survived = self.survived.as_ref().filter(|_| self.raises() || self.outlasting.is_none()).map(|outage| {
             let is = if self.raises() { "is the shortest that survives" } else { "survives" };
-            format!("{subject} {is} an outage of {}, whenever that begins.", length(outage))
+            format!("{subject} {is} an outage of {}, whenever it starts.", length(outage))
         });
         survived.into_iter().chain(self.doubt()).collect::<Vec<_>>().join(" ")
     }
@@ -168,7 +168,7 @@ impl Advice {
             return Some(format!("An outage of {lasts} outlasts every io_timeout up to {limit}: look for its cause."));
         }
         let may = self.likely_enough(outage);
-        let why = if outage.most().is_none() { ", for no line shows its end" } else { "" };
+        let why = if outage.most().is_none() { ", as no log line shows its end" } else { "" };
         Some(format!(
             "No io_timeout is sure to survive an outage of {lasts}{why}. If it was over within {:.0} s, io_timeout \
              {may} is enough.",

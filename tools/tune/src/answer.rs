@@ -32,7 +32,7 @@ pub const YEAR: f64 = 31_557_600.0;
 pub const VDSM: [(u32, u32, u32); 4] = [(10, 16, 50), (15, 24, 75), (20, 32, 100), (25, 40, 125)];
 
 /// What a reason calls the outages if the files were fully understood.
-const ALL_SEEN: &str = "all that was seen";
+const ALL_SEEN: &str = "every observed outage";
 
 /// What is known about the outages of the storage.
 #[derive(Clone, PartialEq, Debug)]

@@ -74,11 +74,17 @@ pub fn is_open_to_newcomers(scenario: &Scenario, profile: ProfileName, io_timeou
         .is_some_and(|watchdog| newcomer_needs_no_fault(io_timeout.into(), watchdog))
 }
 
+/// Whether it would once all hosts run 5.1.1. sanlock 3.8.5 needs an upgrade for any watchdog timeout but the usual one.
+pub fn is_open_after_upgrade(scenario: &Scenario) -> bool {
+    let mut upgraded = scenario.clone();
+    upgraded.hosts.iter_mut().for_each(|host| host.profile = Some(ProfileName::Sanlock51));
+    is_open_to_newcomers(&upgraded, ProfileName::Sanlock51, setting(scenario).io_timeout as u32)
+}
+
 /// Returns the shortest watchdog timeout of such a host, in seconds.
 fn watchdog_of_newcomers(scenario: &Scenario, profile: ProfileName) -> Option<u64> {
-    let hasty = scenario.hosts.iter().filter(|host| {
-        host.profile.or(host.release.filter(|_| profile.is_sanlock())).unwrap_or(profile) == ProfileName::Sanlock51
-    });
+    let hasty =
+        scenario.hosts.iter().filter(|host| scenarios::profile_of_host(host, profile) == ProfileName::Sanlock51);
     let shortest = hasty.map(|host| host.watchdog.map_or(USUAL_WATCHDOG.into(), |range| range.low)).min();
     shortest.filter(|_| scenario.lockspaces.len() > scenario.lvm.groups.len())
 }

@@ -74,7 +74,7 @@ fn without_recommendation(answer: &Answer, outages: &Outages) -> String {
                              as in `leaselab tune --length 90s`."
             .to_owned(),
         Outages::Seen { .. } => format!(
-            "With io_timeout {}, a host survives an outage of up to {:.0} s. If your storage is never away for \
+            "With io_timeout {}, a host survives an outage of up to {:.0} s. If your storage is never down for \
              longer, you need no higher value. Otherwise state the length, as in `leaselab tune --length 300s`.",
             answer.current.seconds,
             answer.current_row().survives
@@ -83,7 +83,7 @@ fn without_recommendation(answer: &Answer, outages: &Outages) -> String {
             "Make the outages rarer or shorter, or allow more losses per year with --accept.".to_owned()
         }
         Outages::ToSurvive { .. } => {
-            "Make the outage shorter, or accept that hosts lose their leases in it.".to_owned()
+            "Make the outage shorter, or accept that hosts lose their leases during it.".to_owned()
         }
     }
 }
@@ -110,13 +110,13 @@ fn stop_first(answer: &Answer) -> Option<String> {
         (false, false) => return None,
     };
     Some(format!(
-        "While hosts have different {timeouts}, two can own one lease. So first shut down the VMs and all else that \
-         uses the leases, and stop the lockspace (the shared area of leases) on all hosts."
+        "Two hosts with different {timeouts} can own the same lease. So first shut down the VMs and anything else \
+         that uses leases, and stop the lockspace (the shared area of leases) on all hosts."
     ))
 }
 
 /// Leads to the list of [`of_storage`].
-const BEFORE_STORAGE: &str = "How long I/O waits for the storage must fit the io_timeout:";
+const BEFORE_STORAGE: &str = "Also match the storage timeouts to the io_timeout:";
 
 /// Returns the sentences that lead to the list of [`of_sanlock`].
 fn introduction(answer: &Answer) -> String {
@@ -134,8 +134,8 @@ fn of_sanlock(answer: &Answer, detail: Detail) -> Vec<String> {
     let mut lines = of_io_timeout(answer, detail);
     if let Some(seconds) = answer.watchdog_to_set {
         lines.push(format!(
-            "With each product, {}. The other values fit only that timeout. With --product and --storage, tune has the \
-             steps that set and check it.",
+            "With each product, {}. The other values fit only that timeout. With --product and --storage, tune \
+             prints the steps to set and check it.",
             table::WATCHDOG_TIMEOUT.to(seconds).instruction
         ));
     }
@@ -159,7 +159,7 @@ fn of_io_timeout(answer: &Answer, detail: Detail) -> Vec<String> {
         format!("For oVirt, {}.", edits::words(if is_verbose { &vdsm } else { &vdsm[..1] })),
         lvm,
         format!("For libvirt with auto_disk_leases, {}.", table::LIBVIRT_IO_TIMEOUT.to(io_timeout).instruction),
-        format!("For a <lease> of libvirt, {own_script}."),
+        format!("For libvirt with <lease>, {own_script}."),
     ]
 }
 

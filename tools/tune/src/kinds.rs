@@ -52,17 +52,17 @@ pub fn cautions(formats: &[LeaseFormat]) -> Vec<String> {
     if formats.iter().any(|format| !format.has_timeout()) {
         paragraphs.push(
             "Without a timeout, the leases of a dead host stay blocked until somebody switches it off or cuts it off \
-             from the storage, and then marks it dead. A mark on a host that still runs can give a lease two owners."
+             from the storage, and then marks it dead. Marking a running host dead can give a lease two owners."
                 .to_owned(),
         );
     }
     paragraphs.push(
-        "There are two kinds of lease. \"caw\" stands for compare-and-write leases, which sanlock 5 creates by default \
-         if the disk supports that SCSI command. \"classic\" stands for the leases of sanlock 3, which sanlock 5 can \
-         still use. sanlock 5.1.1 has known flaws with each kind of lease, and some can give a lease two owners. These \
-         runs need not trigger them; --verbose lists the flaws. To change the kind, leases must be formatted again, \
-         which is safe only while no host uses them. Compare-and-write leases, and leases without a timeout, need \
-         sanlock 5 on all hosts."
+        "There are two kinds of lease. \"caw\" stands for compare-and-write leases, which sanlock 5 creates by \
+         default if the disk supports that SCSI command. \"classic\" stands for the leases of sanlock 3, which \
+         sanlock 5 can still use. sanlock 5.1.1 has known bugs with each kind of lease, and some can give a lease \
+         two owners. These runs may not trigger them; --verbose lists the bugs. To change the kind, leases must be \
+         reformatted, which is safe only while no host uses them. Compare-and-write leases, and leases without a \
+         timeout, need sanlock 5 on all hosts."
             .to_owned(),
     );
     paragraphs

@@ -63,7 +63,7 @@ pub fn seen(outages: &Outages, all: bool) -> String {
     let (hosts, observed, outages) = match outages {
         Outages::Unknown | Outages::ToSurvive { .. } => return String::new(),
         Outages::Assumed { rate, length } => {
-            return paragraph(&format!("You expect {rate} outages per host and year ({length})."), "", "");
+            return paragraph(&format!("You expect {rate} outages per host per year ({length})."), "", "");
         }
         Outages::Seen { hosts, observed, outages } => (*hosts, *observed, outages),
     };
@@ -103,7 +103,7 @@ fn describe_incident(Incident { worst: outage, hosts, .. }: &Incident<'_>) -> St
         (host, 0) => format!(" of {host}"),
         (host, others) => format!(" of {host} and {}", counted(others as u64, "other host")),
     };
-    let mut text = format!("{begin}  The storage{host} was away for {} ({}).", length(outage), outage.kind.name());
+    let mut text = format!("{begin}  The storage{host} was down for {} ({}).", length(outage), outage.kind.name());
     if let Some((lost, _)) = outage.lost {
         let _ = write!(text, " The host lost its leases at {}.", at(lost));
     }
@@ -151,8 +151,8 @@ pub fn traces(evidence: &[Evidence]) -> Vec<String> {
         }
         if let Some((times, first)) = host.stopped {
             traces.push(format!(
-                "Disk errors stopped VMs of {name} {}, first at {}: their storage was away, and no line \
-                 says for how long.",
+                "Disk errors stopped VMs of {name} {}, first at {}: their storage was down, and no log line says for \
+                 how long.",
                 counted(times as u64, "time"),
                 date_and_time(first)
             ));
@@ -206,11 +206,11 @@ pub fn silent(collection: &Collection, evidence: &[Evidence], outages: &Outages)
     // No file covers any time. Say what is missing.
     let any = |is: fn(&inputs::Records) -> bool| collection.hosts.iter().any(|host| is(&host.records));
     let why = if any(|records| !records.boots.0.is_empty() || records.vdsm.lines.is_some()) {
-        "all lines are of one moment. Give the whole log, or say how long it was kept: --observed 720h"
+        "all lines have the same timestamp. Give the whole log, or say how much time it covers: --observed 720h"
     } else if any(|records| records.system.lines.is_some()) {
-        "there is no line of sanlock, wdmd, vdsm, multipathd or iscsid, nor of the kernel about NFS. Give sanlock.log"
+        "no line comes from sanlock, wdmd, vdsm, multipathd or iscsid, or from the kernel about NFS. Give sanlock.log"
     } else {
-        "this shows one moment, and not what was before. Give sanlock.log, or output of `sanlock client renewal`"
+        "this is a snapshot without any history. Give sanlock.log, or output of `sanlock client renewal`"
     };
     Ok(Some(format!("Whether there were outages is not known: {why}.")))
 }

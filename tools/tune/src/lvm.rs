@@ -27,7 +27,7 @@ pub const FENCING_MEANS: &str =
 /// Says in short what [`fencing_needs`] says.
 pub fn fencing_caution() -> String {
     format!(
-        "Fencing has known ways to fail, which these runs do not cover, and some let two hosts write to one volume. \
+        "Fencing has known failure modes, which these runs do not cover, and some let two hosts write to one volume. \
          Before you use it, read them with --verbose, and read `leaselab explain {}`.",
         SET_UP_FENCING.name
     )

@@ -19,7 +19,7 @@ pub fn measured(source: &Source) -> Option<Measured> {
     let mut lines = beginning.lines();
     // The headings of iostat.
     if lines.any(|line| line.contains("avg-cpu") || line.trim_start().starts_with("Device") && line.contains("r/s")) {
-        let why = "iostat tells averages; the seconds that cost a lease are not in them. Take sanlock.log";
+        let why = "iostat reports averages, which hide the delays that cost a lease. Give sanlock.log";
         return Some(Measured::UnusableFile(why.to_owned()));
     }
     let start = beginning.trim_start_matches('\u{feff}').trim_start();

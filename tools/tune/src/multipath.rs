@@ -45,7 +45,7 @@ impl Retries {
         if !self.fits(setting) {
             return format!(
                 "With io_timeout {}, your no_path_retry {self} is above {}, the highest safe value: {:.1} % of long \
-                 outages end in a reset of the host.",
+                 outages end in a host reset.",
                 setting.io_timeout,
                 setting.most_retries(),
                 self.resets_percent(setting)

@@ -95,7 +95,7 @@ pub(crate) fn elsewhere(records: &Records, has_failed: bool) -> Vec<Elsewhere> {
                     left.get_or_insert_with(|| {
                         format!(
                             "programs were killed at {}, because the host was leaving the lockspace {name} (a shared \
-                             area of leases). No line shows that the storage of this lockspace had failed",
+                             area of leases). No log line shows a storage failure in this lockspace",
                             first()
                         )
                     });
@@ -123,8 +123,8 @@ impl Finding {
     fn headline(&self) -> &'static str {
         match self {
             Finding::Rejected { cause: Cause::Unknown(_), .. } => "Renewals failed for an unknown cause",
-            Finding::Rejected { is_lost: true, .. } => "Leases were lost, but not to an outage of the storage",
-            Finding::Rejected { .. } => "A renewal failed, but not in an outage of the storage",
+            Finding::Rejected { is_lost: true, .. } => "Leases were lost, but not to a storage outage",
+            Finding::Rejected { .. } => "A renewal failed, but not in a storage outage",
             Finding::NoTimeout { .. } => "A lockspace has leases that do not time out",
         }
     }
@@ -137,7 +137,7 @@ impl Finding {
                 format!("At {when}, {host} {did} in {lockspace}: {}. {}", cause.words(), next_step(*cause))
             }
             Finding::NoTimeout { lockspace, longest } => {
-                let outage = longest.as_ref().map(|outage| format!(" Its storage was away for {}.", length(outage)));
+                let outage = longest.as_ref().map(|outage| format!(" Its storage was down for {}.", length(outage)));
                 format!(
                     "Lockspace {lockspace} of {host} has NO_TIMEOUT.{} Whatever the io_timeout, an outage costs no \
                      lease there, and sanlock ends no process for it. The watchdog still resets the host, unless it \
@@ -162,7 +162,7 @@ fn next_step(cause: Cause) -> &'static str {
         Cause::Destroyed(_) => {
             "No io_timeout helps. Find out what wrote to the disk: `leaselab doctor DISK` shows its state."
         }
-        Cause::Stalled(_) => "No line blames the storage. Look for a pause of the host, or a jump of its clock.",
+        Cause::Stalled(_) => "No log line points to the storage. Look for a host stall or a clock jump.",
         _ => "Whether an io_timeout helps is not known.",
     }
 }

@@ -178,7 +178,7 @@ impl Page<'_> {
             self.before_and_after(|row| self.machines_killed(row), "VMs per year", "are killed by these outages");
         let text = "is the longest outage that a host always survives";
         let survived = || self.before_and_after(|row| Some(format!("{:.0}", row.survives)), "seconds", text);
-        section("What it brings", killed.or_else(survived).unwrap_or_default())
+        section("What you gain", killed.or_else(survived).unwrap_or_default())
     }
 
     /// Shows how long machines wait after the crash of their host, and how many are paused a year.
@@ -210,7 +210,7 @@ impl Page<'_> {
                 (
                     "Assumed,",
                     "not measured".to_owned(),
-                    format!("You said: {rate} outages per host and year, {length}."),
+                    format!("You said: {rate} outages per host per year, {length}."),
                 )
             }
             Outages::Seen { observed, outages, .. } => {
@@ -219,7 +219,7 @@ impl Page<'_> {
                     Some(doubt) => ("Not sure:", format!("{count} in {time}"), doubt),
                     None => {
                         let rate = words::how_often(self.answer.accepted);
-                        let sure = format!("A host loses its leases at most {rate}, 95 % sure.");
+                        let sure = format!("A host loses its leases at most {rate}, with 95 % confidence.");
                         ("Measured", format!("in {time} of logs"), sure)
                     }
                 }
@@ -255,7 +255,7 @@ impl Page<'_> {
                 ("Highest safe no_path_retry", (!self.answer.is_on_nfs()).then(|| row.most_retries.to_string())),
                 ("VMs killed per year", self.machines_killed(row)),
                 ("VMs paused per year", self.machines_paused(row)),
-                ("1 failover in 100 takes over", Some(format!("{:.0} s", row.next_owner[2]))),
+                ("Failover, 99th percentile", Some(format!("{:.0} s", row.next_owner[2]))),
             ];
             all.into_iter()
                 .filter_map(|(title, cell)| Some((title, html!("{}", cell?))))

@@ -28,9 +28,9 @@ use text::wrap::paragraph;
 
 /// The shortest io_timeout of the fault model, in seconds.
 const IO_TIMEOUT_MIN: u32 = 3;
-const BEFORE_RULES: &str = "Keep to these rules for good:";
-const BEFORE_STEPS: &str = "Take these steps, in this order, as root. Run one command at a time, and go no further if \
-    one fails. Finish each step on all hosts before the next.";
+const BEFORE_RULES: &str = "Always follow these rules:";
+const BEFORE_STEPS: &str = "Take these steps, in this order, as root. Run one command at a time, and stop if one \
+    fails. Finish each step on all hosts before the next.";
 
 /// What to do on a stated cluster.
 #[derive(Clone, PartialEq, Debug)]
@@ -244,10 +244,10 @@ impl Plan {
             let timeouts = if self.changes_watchdog { "timeouts" } else { "io_timeouts" };
             format!(
                 "Never change hosts one by one: while they have different {timeouts}, two can own one lease. Follow \
-                 {steps} to make these settings:"
+                 {steps} to apply these settings:"
             )
         } else {
-            format!("Follow {steps} to make these settings:")
+            format!("Follow {steps} to apply these settings:")
         }
     }
 
@@ -274,8 +274,8 @@ impl Plan {
             return html!("<p>{}</p><ul>{}</ul>", self.before_remedies(), items(&self.remedies));
         }
         html!(
-            "<p>{}</p><ul>{}</ul><p>{}</p><ul class=caution>{}</ul><p>{}</p><ol>{}</ol>\
-             <details><summary>Where each setting counts</summary><ul class=small>{}</ul></details>",
+            "<p>{}</p><ul>{}</ul><p>{}</p><ul class=caution>{}</ul><p>{}</p><ol>{}</ol><details><summary>Where each \
+             setting applies</summary><ul class=small>{}</ul></details>",
             self.introduction(true),
             items(&self.settings()),
             BEFORE_RULES,

@@ -67,11 +67,10 @@ pub(crate) fn by_length(answer: &Answer, outages: &Outages) -> Html {
         )
     });
     html!(
-        "<figure><figcaption><h2>With io_timeout {}, no outage of up to {} seconds costs a lease</h2>\
-         <p class=key>What an outage of the storage does, by its length, with each io_timeout</p></figcaption>{}\
-         <p class='key below'><span><i class='sw safe'></i>no lease is lost</span> \
-         <span><i class='sw may'></i>it depends on the moment</span> <span><i class='sw gone'></i>leases are \
-         lost</span></p></figure>\n",
+        "<figure><figcaption><h2>With io_timeout {}, no outage of up to {} seconds costs a lease</h2><p \
+         class=key>The effect of a storage outage, by outage length and io_timeout</p></figcaption>{}<p class='key \
+         below'><span><i class='sw safe'></i>no lease is lost</span> <span><i class='sw may'></i>it depends on the \
+         timing</span> <span><i class='sw gone'></i>leases are lost</span></p></figure>\n",
         chosen.setting.io_timeout,
         chosen.survives.round(),
         window.frame("keep", 0.0, |at| format!("{at} s"), own.chain(lanes).chain(line).collect())

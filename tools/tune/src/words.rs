@@ -142,11 +142,11 @@ pub(crate) fn how_often(rate: f64) -> String {
 pub fn price(old: &Setting, new: &Setting) -> String {
     let [old, new] = [old, new].map(|setting| setting.next_owner(0.5));
     let effect = match new.round() - old.round() {
-        0.0 => return format!("A lease of a dead host is free after about {new:.0} s"),
+        0.0 => return format!("A dead host's lease is free after about {new:.0} s"),
         0.0.. => "The price is a slower failover",
         _ => "A failover becomes faster",
     };
-    format!("{effect}: a lease of a dead host is free after about {new:.0} s instead of {old:.0} s")
+    format!("{effect}: a dead host's lease is free after about {new:.0} s instead of {old:.0} s")
 }
 
 /// Returns the reason for the recommendation, or the reason why there is none, without a full stop. `everything` has
@@ -175,7 +175,7 @@ pub(crate) fn reason(answer: &Answer, outages: &Outages, everything: &str) -> St
                 && advice.deciding().any(|outage| !survives(io_timeout, outage))
             {
                 let (title, reason) = (advice.title(), advice.reason());
-                text += &format!(" It does not survive all that was seen. For that: {title}. {reason}");
+                text += &format!(" It does not survive every observed outage. To survive them all: {title}. {reason}");
             }
             text
         }
@@ -188,7 +188,7 @@ fn reason_for_none(answer: &Answer, outages: &Outages) -> String {
     let limit = limit(answer.current.seconds);
     match outages {
         Outages::Unknown => {
-            "The right io_timeout depends on how long your storage can be away, and nothing here says that".to_owned()
+            "The right io_timeout depends on how long your storage can be down, and the input does not say".to_owned()
         }
         Outages::Assumed { .. } => format!(
             "With such outages, a host loses its leases more than {} times per year with every io_timeout up to \
@@ -198,8 +198,8 @@ fn reason_for_none(answer: &Answer, outages: &Outages) -> String {
         Outages::ToSurvive { .. } => {
             let longest = Setting { io_timeout: f64::from(limit), ..answer.current_row().setting };
             format!(
-                "Even io_timeout {limit}, the longest that tune tries, survives only {:.0} s. With it, a lease of a \
-                 dead host is free only after about {:.0} s",
+                "Even io_timeout {limit}, the longest that tune tries, survives only {:.0} s. With it, a dead host's \
+                 lease is free only after about {:.0} s",
                 longest.survives(),
                 longest.next_owner(0.5)
             )
@@ -216,7 +216,7 @@ fn longest_seen(outages: &Outages) -> String {
         text += &format!(", on {}", date_words(outage.begins.1));
     }
     if outage.ends.1.is_none() {
-        text += "; no line shows its end";
+        text += "; no log line shows its end";
     }
     text
 }
@@ -229,7 +229,7 @@ fn meets_rate(answer: &Answer, io_timeout: u32, condition: &str) -> String {
     }
     // The search begins at the floor, so that io_timeout is not known to be the shortest.
     let limited_by = match answer.current.slowest_io {
-        None => "To advise a shorter one, tune must know how fast your storage is: give it output of fio or of \
+        None => "To advise a shorter one, tune must know how fast your storage is: give it the output of fio or \
                  `sanlock client renewal`"
             .to_owned(),
         Some(_) => format!(
@@ -248,13 +248,13 @@ fn misses_stated_length(answer: &Answer, outages: &Outages, advice: Option<&Advi
         None => format!("io_timeout {}", advice.io_timeout),
         Some(_) => format!("no io_timeout up to {}", limit(answer.current.seconds)),
     };
-    Some(format!("It does not survive each outage of {seconds} s; {other} does. "))
+    Some(format!("It does not survive every outage of {seconds} s; {other} does. "))
 }
 
 /// Says which of the logged outages an io_timeout survives.
 fn survives_the_logs(answer: &Answer, io_timeout: u32, outages: &Outages, everything: &str) -> String {
     let (seen, all) = (longest_seen(outages), outages.logged().len());
-    let has = if answer.current.stated { "which these hosts have," } else { "the usual one," };
+    let has = if answer.current.stated { "the current value," } else { "the default," };
     let doubt = outages.advice(answer.current.seconds).and_then(|advice| advice.doubt());
     // The words depend on whether an outage outlasts every io_timeout, and on whether the hosts must change.
     match (doubt, io_timeout == answer.current.seconds) {
@@ -297,13 +297,13 @@ pub fn certainty(answer: &Answer, outages: &Outages) -> Option<String> {
     Some(match most.filter(|_| tells_rates(outages)) {
         Some(most) => format!(
             "These logs show only that a host loses its leases at most {most:.1} times per year with this io_timeout \
-             (95 % confidence). To show the goal of {} times per year, tune needs {} of logs (the time of all hosts \
-             added up). {more}",
+             (95 % confidence). To confirm the target of {} times per year, tune needs {} of logs (summed over all \
+             hosts). {more}",
             answer.accepted,
             // So many host-years without a lost lease would bring the upper end down to the accepted rate.
             duration(poisson(0).1 / answer.accepted * YEAR)
         ),
-        None => format!("{} of logs show what happened, and not how often it happens. {more}", duration(*observed)),
+        None => format!("{} of logs show what happened, but not how often it happens. {more}", duration(*observed)),
     })
 }
 
@@ -327,9 +327,9 @@ pub fn fixed_watchdog_warning(answer: &Answer) -> Option<String> {
     let may_be_fixed = answer.statement.is_none_or(|stated| stated.site.profile == ProfileName::Sanlock385);
     (may_be_fixed && answer.recommended.is_some()).then(|| {
         format!(
-            "Warning: a watchdog timeout of {seconds} s needs a sanlock after 3.8.5. Up to that release it is always \
-             {USUAL_WATCHDOG} s, and settings for a longer one can reset hosts. For such a release, run tune without \
-             --watchdog."
+            "Warning: a watchdog timeout of {seconds} s needs a sanlock newer than 3.8.5. Up to that release it is \
+             always {USUAL_WATCHDOG} s, and settings for a longer one can reset hosts. For such a release, run tune \
+             without --watchdog."
         )
     })
 }

@@ -69,7 +69,7 @@ fn a_lost_lease_is_an_outage_with_little_data_too() {
     check(
         "2019-07-14 02:53:20 15578 [4352]: s5 check_our_lease failed 80",
         "tune found 1 outage in 1.3 minutes of logs from 1 host: \
-         14 Jul 2019 02:52:20 The storage was away for 80 s or more (sanlock.log). \
+         14 Jul 2019 02:52:20 The storage was down for 80 s or more (sanlock.log). \
          The host lost its leases at 02:53:20.",
         Some(10),
     );
@@ -80,7 +80,7 @@ fn a_lost_lease_is_an_outage_with_little_data_too() {
          2026-04-13 14:28:25 13287 [701]: s1 renewal error -5 delta_length 0 last_success 13256\n\
          2026-04-13 14:29:14 13336 [700]: s1 check_our_lease failed 80",
         "tune found 1 outage in 1.3 minutes of logs from 1 host: \
-         13 Apr 2026 14:28:15 The storage was away for 80 s or more (sanlock.log). \
+         13 Apr 2026 14:28:15 The storage was down for 80 s or more (sanlock.log). \
          The host lost its leases at 14:29:14.",
         Some(10),
     );
@@ -115,7 +115,7 @@ fn logs_of_the_system_show_lost_leases_and_lost_paths() {
         "Dec 23 09:26:21 node1 sanlock[1816]: 2019-12-23 09:26:21 2445 [1816]: s2 check_our_lease failed 80\n\
          Dec 23 09:26:22 node1 kernel: watchdog watchdog0: watchdog did not stop!",
         "tune found 1 outage in 1.3 minutes of logs from 1 host: \
-         23 Dec 2019 09:25:21 The storage of node1 was away for 80 s or more (sanlock.log). \
+         23 Dec 2019 09:25:21 The storage of node1 was down for 80 s or more (sanlock.log). \
          The host lost its leases at 09:26:21. The watchdog was left running, so the host was probably reset.",
         Some(10),
     );
@@ -124,7 +124,7 @@ fn logs_of_the_system_show_lost_leases_and_lost_paths() {
          Aug  3 13:42:44 n1 multipathd: mpatha: remaining active paths: 2\n\
          Aug  3 13:42:45 n1 kernel: x",
         "tune found 1 outage in 1.2 minutes of logs from 1 host: \
-         3 Aug 13:41:35 The storage of n1 was away for 69 s (journal).",
+         3 Aug 13:41:35 The storage of n1 was down for 69 s (journal).",
         Some(13),
     );
     // Here, only wdmd reports the lost lease.
@@ -133,7 +133,7 @@ fn logs_of_the_system_show_lost_leases_and_lost_paths() {
          Dec 23 09:26:31 node1 wdmd[900]: test failed rem 49 now 2455 ping 2435 close 0 renewal 2365 expire 2445 client 1816 sanlock\n\
          Dec 23 09:29:00 node1 kernel: Linux version 5.14.0",
         "tune found 1 outage in 2.6 minutes of logs from 1 host: \
-         23 Dec 09:25:21 The storage of node1 was away for 90 s or more (journal). \
+         23 Dec 09:25:21 The storage of node1 was down for 90 s or more (journal). \
          The host lost its leases at 09:26:21. The host booted at 09:29:00.",
         Some(10),
     );
@@ -182,7 +182,7 @@ fn a_status_shows_a_lockspace_that_is_not_renewed() {
     check(
         &status(7300),
         "tune found 1 outage in 1.7 minutes of logs from 1 host: \
-         second 7240 since boot The storage was away for 100 s or more (sanlock client status).",
+         second 7240 since boot The storage was down for 100 s or more (sanlock client status).",
         Some(20),
     );
 }
@@ -216,7 +216,7 @@ fn moments_are_never_made_up() {
     check(
         "s2 check_our_lease failed 80",
         "tune found 1 outage in 1.3 minutes of logs from 1 host: \
-         an unknown time The storage was away for 80 s or more (sanlock.log). \
+         an unknown time The storage was down for 80 s or more (sanlock.log). \
          The host lost its leases at an unknown time.",
         Some(10),
     );
@@ -225,13 +225,13 @@ fn moments_are_never_made_up() {
     check(
         kernel,
         "tune found 1 outage in 30 s of logs from 1 host: \
-         second 7264 since boot The storage was away for 25 to 90 s (journal).",
+         second 7264 since boot The storage was down for 25 to 90 s (journal).",
         Some(16),
     );
     // Another log of the same host shows when it booted.
     let log = "2026-12-17 15:21:55 7152 [32579]: s1 lockspace LS:1:/mnt/a/ids:0\n";
     let (found, _) = outages_and_answer(&[kernel, log], None);
-    assert!(found.contains(" 17 Dec 2026 15:23:47 The storage was away for 25 to 90 s (journal)"), "{found}");
+    assert!(found.contains(" 17 Dec 2026 15:23:47 The storage was down for 25 to 90 s (journal)"), "{found}");
 }
 
 const LOST: &str = "2026-12-17 15:24:13 7289 [580]: s1 renewal error -202 delta_length 10 last_success 7259\n\
@@ -247,7 +247,7 @@ fn longest(texts: &[&str]) -> String {
 
 #[test]
 fn an_outage_ends_where_any_file_shows_it() {
-    assert_eq!(longest(&[LOST]), "80 s or more, on 17 Dec 2026; no line shows its end");
+    assert_eq!(longest(&[LOST]), "80 s or more, on 17 Dec 2026; no log line shows its end");
     let answer = "2026-12-17 15:26:05 7402 [580]: LS aio collect 0x1:0x2:0x3 result 1048576:0 close free\n";
     assert_eq!(longest(&[answer, LOST]), "123 to 143 s, on 17 Dec 2026");
     let paths = "Dec 17 15:24:02 multipathd[1217]: mpatha: remaining active paths: 0\n\
@@ -256,14 +256,14 @@ fn an_outage_ends_where_any_file_shows_it() {
     // The host joined again two hours later, which does not show when the storage worked again.
     let joined = "2026-12-17 17:24:13 14489 [579]: s2 lockspace LS:1:/dev/x/ids:0\n\
                   2026-12-17 17:24:43 14519 [579]: s1 host 1 2 14489 n1\n";
-    assert_eq!(longest(&[&format!("{LOST}{joined}")]), "80 s or more, on 17 Dec 2026; no line shows its end");
+    assert_eq!(longest(&[&format!("{LOST}{joined}")]), "80 s or more, on 17 Dec 2026; no log line shows its end");
 }
 
 #[test]
 fn only_lines_that_somebody_looked_for_make_a_signal_a_lost_lease() {
     let kill = "2019-07-14 02:53:20 15578 [4352]: s5 kill 15955 sig 15 count 1\n\
                 2019-07-14 02:53:21 15579 [4352]: s5 kill 15955 sig 15 count 2\n";
-    assert_eq!(longest(&[kill]), "80 s or more, on 14 Jul 2019; no line shows its end");
+    assert_eq!(longest(&[kill]), "80 s or more, on 14 Jul 2019; no log line shows its end");
     // A complete log has a separate line about a lost lease, so a signal alone does not show one.
     let whole = format!("2019-07-14 02:50:20 15398 [4352]: s5 host 2 1 7158 other\n{kill}");
     assert!(outages_and_answer(&[&whole], None).0.starts_with("No outage"), "{whole}");
@@ -289,8 +289,8 @@ fn an_outage_without_an_end_gets_no_promise() {
         )
     };
     for (timeout, says) in [
-        (10, "no line shows its end. If it was over within 106 s, io_timeout 18 is enough."),
-        (20, "no line shows its end. If it was over within 202 s, io_timeout 34 is enough."),
+        (10, "no log line shows its end. If it was over within 106 s, io_timeout 18 is enough."),
+        (20, "no log line shows its end. If it was over within 202 s, io_timeout 34 is enough."),
         (50, "outlasts every io_timeout up to 60"),
     ] {
         let (_, answer) = outages_and_answer(&[&lost(timeout)], None);
@@ -360,7 +360,7 @@ fn what_measures_says_nothing_about_outages() {
         other => panic!("{text}: {other:?}"),
     };
     let averages = "avg-cpu:  %user\n 1.0\n\nDevice            r/s     w/s\nsda  1.0 2.0\n";
-    assert!(useless(averages).starts_with("iostat tells averages"));
+    assert!(useless(averages).starts_with("iostat reports averages"));
     for other in ["{\"a\": 1}", "{"] {
         assert!(useless(other).starts_with("expected "), "{other:?}");
     }

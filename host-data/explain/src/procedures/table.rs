@@ -168,7 +168,7 @@ pub static REMOVE_AND_DROP: Procedure = Procedure {
 pub static NEW_TIMEOUT: Procedure = Procedure {
     name: "new-timeout",
     purpose: "Change the io_timeout of all shared groups.",
-    caution: "While hosts have different io_timeouts, two can own one lease. So no host may go past the wait before \
+    caution: "Two hosts with different io_timeouts can own the same lease. So no host may go past the wait before \
         all have reached it. Change multipath's `no_path_retry` there, too. If your unit gives lvmlockd other options, \
         add them to the file.",
     releases: ANY_RELEASE,

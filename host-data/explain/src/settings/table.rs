@@ -229,8 +229,8 @@ pub static NFS_TIMEO: Setting = Setting {
     before_value: "timeo=",
     home: Home::Other("mount with `{}`"),
     output: Some(Output::Mounts("timeo=")),
-    means: "This sets how long NFS waits for an answer, in tenths of a second; 600 by default. It should be no \
-        shorter than the io_timeout.",
+    means: "This sets how long NFS waits for a reply, in tenths of a second; 600 by default. It should be no shorter \
+        than the io_timeout.",
     set_in: "It is a mount option, in `/etc/fstab` or a mount unit. With oVirt it is set elsewhere.",
     overridden_by: "A later option in the list wins. Mounts of one server can share the options of the first, \
         unless they have `nosharecache`.",
@@ -398,8 +398,8 @@ pub static ENGINE_VDS_TIMEOUT: Setting = Setting {
     before_value: "vdsTimeout=",
     home: Home::Engine,
     output: Some(Output::Engine),
-    means: "This sets how many seconds oVirt's engine waits for an answer from vdsm on a host; 180 by default. With \
-        a longer io_timeout, it may have to be longer, too. leaselab has not tested that, and advises no value.",
+    means: "This sets how many seconds oVirt's engine waits for a reply from vdsm on a host; 180 by default. With a \
+        longer io_timeout, it may have to be longer, too. leaselab has not tested that, and advises no value.",
     set_in: "It is set with `engine-config -s` on the machine of oVirt's engine.",
     overridden_by: "No setting of a host overrides it.",
     takes_effect: "It counts when the service ovirt-engine has restarted.",

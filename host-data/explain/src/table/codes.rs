@@ -242,7 +242,7 @@ pub(super) static CODES: &[Entry] = &[
         id: "SANLK_RELEASE_LVER-252",
         ..code(-252, "SANLK_RELEASE_LVER", "", "another host has had the lease meanwhile")
     }
-    .means("Older versions of sanlock answer -250.")
+    .means("Older versions of sanlock return -250.")
     .next("Nothing is written: the lease belongs to the other host.")
     .advice(TWO_USERS)
     .with_links(&[See::Disk, See::Import]),
@@ -250,7 +250,7 @@ pub(super) static CODES: &[Entry] = &[
         id: "SANLK_RELEASE_OWNER-253",
         ..code(-253, "SANLK_RELEASE_OWNER", "", "the lease is not this host's to release")
     }
-    .means("Older versions of sanlock answer -251.")
+    .means("Older versions of sanlock return -251.")
     .next("Nothing is written.")
     .advice(TWO_USERS)
     .with_links(&[See::Disk, See::Import]),

@@ -356,7 +356,7 @@ pub(super) static DAEMON: &[Entry] = &[
         "The host did not join {space}: {code}.",
     )
     .problem()
-    .next("sanlock does not repeat this attempt."),
+    .next("sanlock does not retry this attempt."),
     log(
         "join-failed-without-reason",
         &["add_lockspace done -1", "add_lockspace fail result -1", "cmd_add_lockspace {client} done -1"],

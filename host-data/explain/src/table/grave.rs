@@ -166,10 +166,7 @@ pub(super) static GRAVE: &[Entry] = &[
         "A lease could not be released: its compare and write got an error or no answer (-286).",
     )
     .problem()
-    .next(
-        "sanlock never repeats it. Unless the write has landed, the lease stays blocked while this host \
-         lives.",
-    )
+    .next("sanlock never retries it. Unless the write has landed, the lease stays blocked while this host lives.")
     .advice("When the storage answers, acquire and release the lease again on the same host."),
     Entry::message(
         "step-failed",

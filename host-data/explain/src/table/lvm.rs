@@ -69,7 +69,7 @@ const HOST_ID: &str = "Set host_id in /etc/lvm/lvmlocal.conf to a number that no
     to 250 for each MiB of sanlock_align_size.";
 const REASON: &str = "/var/log/sanlock.log and `lvmlockctl --dump` have the reason; explain that line. With -13, for \
     example, the user sanlock needs the group `disk`.";
-const REPAIR: &str = "Look before you repair: a healthy lease that a newer sanlock has formatted gets this answer, \
+const REPAIR: &str = "Look before you repair: a healthy lease that a newer sanlock has formatted gets this error, \
     too. Compare `sanlock version` on all hosts, and run `leaselab doctor` on the volume lvmlock of the group.";
 const ADOPT: &str = "An earlier lvmlockd of this host has left it behind. Let the new one adopt the locks of \
     {group}, in the way that fits your release of LVM.";
@@ -105,7 +105,7 @@ pub(super) static LVM: &[Entry] = &[
     code(-213, "EHOSTID", "the host id is missing or invalid").advice(HOST_ID).simulated(SAME_ID),
     code(-214, "EMANAGER", "lvmlockd cannot use the lock manager").advice(NO_MANAGER),
     code(-215, "EPREPARE", "lvmlockd could not prepare the lockspace").advice(REASON),
-    code(-216, "ELOCKD", "the command got no answer from lvmlockd").advice("`systemctl status lvmlockd` says why."),
+    code(-216, "ELOCKD", "the command got no reply from lvmlockd").advice("`systemctl status lvmlockd` says why."),
     code(-217, "EVGKILLED", "sanlock has lost the storage of the volume group")
         .loss()
         .next(LOST_NEXT)
@@ -123,7 +123,7 @@ pub(super) static LVM: &[Entry] = &[
          there.",
         ),
     code(-222, "EORPHAN", "the lock is an orphan").advice(ADOPT).by(&ADOPTIONS).simulated(ORPHANED),
-    code(-223, "EADOPT_NONE", "there is no orphan to adopt").advice("Repeat the command without `--lockopt adopt`."),
+    code(-223, "EADOPT_NONE", "there is no orphan to adopt").advice("Rerun the command without `--lockopt adopt`."),
     code(-224, "EADOPT_RETRY", "the orphan has another mode")
         .advice("Adopt it in the mode in which it was held, exclusive or shared."),
     code(-225, "EIOTIMEOUT", "the storage did not answer in time").next(MAY_PASS).advice(STORAGE),

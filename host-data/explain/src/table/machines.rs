@@ -51,7 +51,7 @@ pub(super) static MACHINES: &[Entry] = &[
     )
     .problem()
     .next("libvirt's QEMU driver does not start, or starts no VM.")
-    .advice("Check lease folder and host_id in /etc/libvirt/qemu-sanlock.conf; each host needs its own id.")
+    .advice("Check the lease directory and host_id in /etc/libvirt/qemu-sanlock.conf; each host needs its own id.")
     .with_links(&[See::Settings]),
     Entry::message(
         "libvirt-no-leases",

@@ -293,7 +293,7 @@ pub(super) static QUESTIONS: &[Entry] = &[
     )
     .advice(
         "In `lvmlockctl --info`, LW is a command that waits and LK the holder. In `sanlock client status`, ADD marks \
-         a join or an acquire that is under way. Renewal errors in /var/log/sanlock.log point to the storage.",
+         a join or an acquire that is in progress. Renewal errors in /var/log/sanlock.log point to the storage.",
     )
     .role(Role::Cause)
     .with_links(&[See::Status, See::Disk, See::Hosts]),

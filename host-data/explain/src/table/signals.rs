@@ -48,9 +48,9 @@ pub(super) static SIGNALS: &[Entry] = &[
         .with_links(&[See::Import, See::Tune])
         .loss(),
     signal(18, "SIGCONT", "a stopped process goes on")
-        .means("A daemon that stood still for {8N} has lost the host's leases."),
-    signal(19, "SIGSTOP", "the process stands still until it gets SIGCONT")
-        .means("A sanlock daemon that stands still for {8N} loses the host's leases."),
+        .means("A daemon that stalled for {8N} has lost the host's leases."),
+    signal(19, "SIGSTOP", "the process is stopped until it gets SIGCONT")
+        .means("A sanlock daemon that stalls for {8N} loses the host's leases."),
     signal(100, "killpath", "sanlock ran the program that a process has named for lost leases")
         .means("This is no signal: sanlock logs this number when it runs that program instead of sending SIGTERM.")
         .next("A process that still uses leases {8N+G} after the host's last renewal gets SIGKILL.")

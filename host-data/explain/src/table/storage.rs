@@ -204,7 +204,7 @@ pub(super) static STORAGE_MESSAGES: &[Entry] = &[
         "storage-stale",
         System,
         &["Stale file handle"],
-        "A file or folder is gone on the NFS server, or the export was replaced.",
+        "A file or directory is gone on the NFS server, or the export was replaced.",
     )
     .problem()
     .next(LOSES)

@@ -17,7 +17,7 @@ impl Ballots {
 
     /// Returns the label of the host with this host id, or "nobody".
     fn label_of(&self, id: HostId) -> String {
-        match self.context.ids.iter().position(|known| *known == id) {
+        match self.context.index_of(id) {
             Some(host) => self.label(host).to_owned(),
             None => "nobody".to_owned(),
         }

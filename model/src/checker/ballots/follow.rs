@@ -351,7 +351,7 @@ impl Walk<'_, '_> {
     /// Waits until every host considers the owner of this leader dead, if that owner has crashed.
     fn wait_for_death(&mut self, row: &Row, leader: &Sector) -> Result<(), String> {
         let Sector::Leader(leader) = leader else { return Ok(()) };
-        let owner = self.space.context.ids.iter().position(|id| *id == leader.owner_id);
+        let owner = self.space.context.index_of(leader.owner_id);
         let Some(owner) = owner.filter(|_| !leader.timestamp.is_free()) else { return Ok(()) };
         self.wait_until_dead(row, owner, leader.owner_generation)
     }

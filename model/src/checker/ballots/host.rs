@@ -274,6 +274,10 @@ impl ResourceContext {
         memberships.iter().find(|member| member.lockspace == space).expect("every host takes part").io_timeout
     }
 
+    pub(super) fn index_of(&self, id: HostId) -> Option<usize> {
+        self.ids.iter().position(|known| *known == id)
+    }
+
     /// Returns the byte offset of a host's delta lease.
     pub(super) fn delta_offset(&self, host: u8) -> u64 {
         let (_, place, geometry) = self.lockspace();

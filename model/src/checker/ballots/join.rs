@@ -3,7 +3,7 @@
 use super::host::{BallotHost, Client, NOON, REQUEST, ResourceContext};
 use lease_core::Engine;
 use lease_core::api::{
-    ClientId, Input, IoResult, Order, Orders, Output, PreviousRun, ReadData, Request, Task, WatchdogAnswer,
+    Answer, ClientId, Input, IoResult, Order, Orders, Output, PreviousRun, ReadData, Request, Task, WatchdogAnswer,
     WatchdogMessage,
 };
 use lease_core::format::DeltaLease;
@@ -14,24 +14,18 @@ impl ResourceContext {
     /// Returns a host that is up and has joined with this generation. Its client is idle, and may ask `acquires` times
     /// (`None`: any number).
     pub(super) fn joined_host(&self, host: u8, generation: Generation, acquires: Option<u8>) -> BallotHost {
-        BallotHost {
-            generation,
-            engine: Some(self.joined_engine(host, generation, Stamp::FREE)),
-            client: Client::Idle,
-            acquires,
-            wakes: Vec::new(),
-            flights: Vec::new(),
-        }
+        BallotHost { acquires, ..self.joined_over(host, generation, Stamp::FREE) }
     }
 
-    /// Returns an engine that has just joined, with its clock at noon. The engine really executes the join. This
-    /// function only takes the place of the disk and the watchdog. It finds a record of the previous generation with
-    /// this stamp.
-    pub(super) fn joined_engine(&self, host: u8, generation: Generation, timestamp: Stamp) -> Engine {
-        self.try_join(host, generation, timestamp, &mut |_| ()).expect("nothing is in the way of this join")
+    /// Returns a host that has just joined, with its clock at noon. Its engine really executes the join, and finds a
+    /// record of the previous generation with this stamp.
+    pub(super) fn joined_over(&self, host: u8, generation: Generation, timestamp: Stamp) -> BallotHost {
+        let engine = self.try_join(host, generation, timestamp, &mut |_| ());
+        assert!(engine.is_some(), "nothing is in the way of this join");
+        BallotHost { generation, engine, client: Client::Idle, acquires: None, wakes: Vec::new(), flights: Vec::new() }
     }
 
-    /// Like [`Self::joined_engine`], but `disturb` may change the result of each I/O. `None`: the join has failed.
+    /// Stands in for the disk and the watchdog. `disturb` may change the result of each I/O. `None`: the join has failed.
     pub(super) fn try_join(
         &self,
         host: u8,
@@ -75,23 +69,28 @@ impl ResourceContext {
                     _ => unreachable!("no I/O of this join times out"),
                 };
                 match output {
-                    Output::Read { slot, length, .. } => {
-                        // The read covers the host's own sector, or the whole lockspace. All sectors before and after
-                        // the own one are empty.
+                    Output::Read { slot, disk, offset, length, .. } => {
+                        let is_own = length != space_align && offset == self.delta_offset(host);
+                        assert!(
+                            disk == place.disk && (is_own || offset == place.offset),
+                            "a join stays in its lockspace"
+                        );
+                        // The first record of the lockspace gives its sizes, and says nothing about this host.
+                        let sector = match is_own || length == space_align {
+                            true => own_sector.clone(),
+                            false => self.delta_lease(host, Generation(0)).sector(&lease_core::format::Bitmap::EMPTY),
+                        };
+                        // All other sectors of the read are empty.
                         let before = if length == space_align { self.ids[usize::from(host)].0 - 1 } else { 0 };
                         let after = length / u64::from(sector_size) - before - 1;
-                        let runs = vec![
-                            (before as u32, Arc::default()),
-                            (1, own_sector.clone()),
-                            (after as u32, Arc::default()),
-                        ];
+                        let runs = vec![(before as u32, Arc::default()), (1, sector), (after as u32, Arc::default())];
                         let runs = runs.into_iter().filter(|(count, _)| *count > 0).collect();
                         answers
                             .push(Input::IoDone { slot, result: IoResult::Read(ReadData { unit: sector_size, runs }) });
                     }
-                    Output::Write { slot, bytes, offset, .. } => {
+                    Output::Write { slot, bytes, disk, offset, length, .. } => {
                         assert!(
-                            self.has_one_worker || offset == self.delta_offset(host),
+                            (disk, offset, length) == (place.disk, self.delta_offset(host), sector_size.into()),
                             "a join writes only its own record"
                         );
                         own_sector = bytes;
@@ -104,7 +103,7 @@ impl ResourceContext {
                     }
                     Output::WakeWithin { task, earliest, .. } if task != Task::Main => wake = Some((task, earliest)),
                     Output::Reply { result, .. } => {
-                        result.ok()?;
+                        assert!(matches!(result.ok()?, Answer::Joined { .. }), "a join succeeds or fails");
                         // The main loop consumes what the join has read. From here on, the space says who is alive.
                         engine.step(now, Input::Wake { task: Task::Main }, &mut Orders::new());
                         engine.assume_observed(NOON, &space, []);

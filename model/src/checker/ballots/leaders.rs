@@ -16,7 +16,7 @@ use lease_core::numbers::{Generation, HostId, Lver, Stamp};
 /// generations of both. 0 means no leader.
 pub(super) fn slot(leader: &Leader, context: &ResourceContext) -> u32 {
     // `HOSTS` stands for no host.
-    let host_index = |id: HostId| context.ids.iter().position(|known| *known == id).unwrap_or(HOSTS) as u32;
+    let host_index = |id: HostId| context.index_of(id).unwrap_or(HOSTS) as u32;
     let free = u32::from(leader.timestamp.is_free());
     let hosts = host_index(leader.owner_id) << 3 | free << 2 | host_index(leader.write_id);
     // `bit(n).trailing_zeros()` is n. It also asserts that n fits into five bits.

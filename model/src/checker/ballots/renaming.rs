@@ -348,7 +348,7 @@ struct Rename<'a> {
 impl Numbers for Rename<'_> {
     /// Replaces a generation of a host by its rank. 0, which means no generation, stays.
     fn generation(&mut self, of: HostId, generation: &mut Generation) {
-        if let Some(host) = self.context.ids.iter().position(|id| *id == of)
+        if let Some(host) = self.context.index_of(of)
             && generation.0 != 0
         {
             generation.0 = u64::from(self.renaming.lives[host][generation.0 as usize]);

@@ -159,7 +159,7 @@ impl Sets {
         let mut sets = Sets { granted: bit(monitor.granted.0) & !1, ..Sets::default() };
         for (lver, owner, generation) in &monitor.chosen {
             sets.chosen |= bit(lver.0);
-            if let Some(host) = context.ids.iter().position(|id| id == owner) {
+            if let Some(host) = context.index_of(*owner) {
                 sets.lives[host] |= bit(generation.0) & !1;
             }
         }
@@ -235,7 +235,7 @@ struct Gather<'a> {
 impl Numbers for Gather<'_> {
     /// Adds a generation to the set of its host. Ignores 0.
     fn generation(&mut self, of: HostId, generation: &mut Generation) {
-        if let Some(host) = self.context.ids.iter().position(|id| *id == of) {
+        if let Some(host) = self.context.index_of(of) {
             self.sets.lives[host] |= bit(generation.0) & !1;
         }
     }
@@ -266,7 +266,7 @@ impl ResourceContext {
             return 0;
         }
         let (stride, id) = (mbal.0 / self.stride, HostId(mbal.0 % self.stride));
-        let host = self.ids.iter().position(|known| *known == id).expect("a ballot number is some host's");
+        let host = self.index_of(id).expect("a ballot number is some host's");
         assert!(stride < STRIDES, "a canonical state has small numbers, and a step makes them little larger");
         1 << (stride as usize * HOSTS + host)
     }

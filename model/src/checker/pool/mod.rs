@@ -168,7 +168,7 @@ impl Space for Pool {
             Step::Begin(task) if self.tasks[task] == PoolTask::RemoveLease(self.lease.0) => Need::LeaseRemoval,
             // A storage outage ends the pool manager, too.
             Step::End if self.store(state).work[usize::from(action.host.0)].is_some() && allowance.outage == 0 => {
-                Need::Crash
+                Need::PoolManagerEnd
             }
             _ => return None,
         })

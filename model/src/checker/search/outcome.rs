@@ -67,7 +67,7 @@ impl fmt::Display for Stop {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Stop::Memory => f.write_str("the memory budget is used up"),
-            Stop::States => f.write_str("the number of states asked for is reached"),
+            Stop::States => f.write_str("the requested number of states is reached"),
             Stop::Finding => f.write_str("something was found"),
             Stop::Interrupted => f.write_str("interrupted"),
             Stop::Broken(message) => write!(f, "the world itself panicked: {message}"),

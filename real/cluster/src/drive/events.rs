@@ -88,7 +88,7 @@ impl Driver<'_> {
             Command::Acquire(process, resource) => self.acquire(host, process, ResourceIx(resource)),
             Command::Release(process, _) => self.end_client(host, process, true),
             Command::Exit(process) => self.end_client(host, process, false),
-            _ => return Err(format!("emulated hosts cannot repeat `{}`", event.word)),
+            _ => return Err(format!("emulated hosts cannot reproduce `{}`", event.word)),
         }
         Ok(())
     }

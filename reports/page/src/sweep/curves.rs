@@ -19,9 +19,9 @@ pub(super) fn figure(sweep: &Sweep) -> Html {
         html!("<p class=key><b>{}</b></p>{}{}", description(sweep, file), names, curves)
     };
     html!(
-        "<figure><figcaption><h2>The harm with each {}</h2></figcaption>\
-         <p class=key><span><i class='sw good'></i>good: {}</span> <span><i class='sw gone'></i>bad</span> {}</p>{}{}{}\
-         <p class=small>Each solid vertical line is a 95 % interval. Harm that no run had is not drawn. {}</p></figure>\n",
+        "<figure><figcaption><h2>The harm with each {}</h2></figcaption><p class=key><span><i class='sw good'>\
+         </i>good: {}</span> <span><i class='sw gone'></i>bad</span> {}</p>{}{}{}<p class=small>Each solid vertical \
+         line is a 95 % confidence interval. Harm that never occurred is not plotted. {}</p></figure>\n",
         sweep.axes[0].setting,
         sweep.goal(),
         plots.key_of_present(),
@@ -69,7 +69,7 @@ impl<'a> Plots<'a> {
     fn key_of_present(&self) -> Html {
         match (self.sweep.axes[0].present_value(), self.present()) {
             (Some(value), Some(_)) => html!("<span>dashed line: {}, as in the file</span>", value),
-            (Some(value), None) => html!("<span>The file has {}, outside the plots.</span>", value),
+            (Some(value), None) => html!("<span>The current value, {}, is outside the plotted range.</span>", value),
             (None, _) => Html::default(),
         }
     }

@@ -60,7 +60,7 @@ fn cell(sweep: &Sweep, choice: &Choice) -> Html {
 fn key(sweep: &Sweep) -> Html {
     let cost = sweep
         .failover_curve()
-        .map(|_| ". The time is its cost: how long a failover takes after a host dies. A stronger colour is shorter");
+        .map(|_| ". Each cell shows the failover time after a host dies. A stronger colour means a faster failover");
     let mut lines = vec![
         html!("<span><i class='sw good'></i>&check; passed: {}{}</span>", sweep.goal(), cost.unwrap_or_default()),
         html!("<span><i class='sw gone'></i>failed, with this harm</span>"),
@@ -91,7 +91,7 @@ fn files(sweep: &Sweep) -> Html {
         sweep.recommended().and_then(|choice| Some((choice, choice.points.iter().find_map(|it| it.wait.as_ref())?)));
     let wait = wait.map(|(choice, wait)| {
         html!(
-            "<li>The wait for the storage follows the timeouts: {} needs <code>{}</code>.</li>",
+            "<li>The time that I/O waits for the storage must match the timeouts: {} needs <code>{}</code>.</li>",
             sweep.label(choice),
             wait
         )

@@ -39,7 +39,7 @@ impl Proposals<'_> {
         let with_leases = setter.settings.parse::<Settings>().and_then(|it| self.scenario.to_judge_with(&it));
         let scenario = with_leases.ok().filter(|_| self.lacks_lease()).unwrap_or_else(|| self.scenario.clone());
         if let Some(wait) = Wait::fitting(&scenario).filter(|wait| wait.was_longer) {
-            setter.order += &format!(" With it, set {}.", wait.words);
+            setter.order += &format!(" Also set {}.", wait.words);
         }
         self.add_made(scenario, ProfileName::Hardened, setter);
     }

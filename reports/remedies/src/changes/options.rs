@@ -16,15 +16,11 @@ const TIMERS: [(&str, &[u64], &str); 8] = [
     (
         "DisableFenceAtStartupInSec",
         &[120, 60],
-        "After its own start, the manager may then fence hosts that still boot.",
+        "After its own start, the manager may then fence hosts that are still booting.",
     ),
-    (
-        "StorageDomainFailureTimeoutInMinutes",
-        &[2, 1],
-        "A short storage outage then already takes a host out of service.",
-    ),
+    ("StorageDomainFailureTimeoutInMinutes", &[2, 1], "Even a short storage outage then takes a host out of service."),
     ("ServerRebootTimeout", &[300, 120], "The manager may then fence a host that boots slowly."),
-    ("TimeoutToResetVdsInSeconds", &[30, 15], "The manager then fences a host after a shorter loss of the network."),
+    ("TimeoutToResetVdsInSeconds", &[30, 15], "The manager then fences a host after a shorter network outage."),
     ("TimeoutToResetVdsInSeconds", &[120, 180, 300], "The VMs of a dead host then start later."),
 ];
 const MORE_ATTEMPTS: &str = "A VM that cannot start then causes more attempts and events.";
@@ -32,7 +28,7 @@ const MORE_ATTEMPTS: &str = "A VM that cannot start then causes more attempts an
 impl Proposals<'_> {
     pub(super) fn add_resume(&mut self) {
         if self.scenario.vms.iter().any(|vm| vm.lease.is_none() && vm.resume != Resume::Auto) {
-            let cause = "The VM's resume behaviour does not let it go on after an I/O error has paused it.";
+            let cause = "The VM's resume behaviour keeps it paused after an I/O error.";
             let order = "Let the VM resume by itself when its storage is back (`resume = \"auto\"`).";
             let cost = "Without a lease, that is safe only if nobody starts the paused VM on another host.";
             self.add(Setter::new(Key::Resume, "resume=auto".to_owned(), cause, order).costs(cost));
@@ -60,7 +56,8 @@ impl Proposals<'_> {
             self.add(Setter::new(Key::LvmRelease, format!("lvm={latest}"), cause, format!("Upgrade LVM to {latest}.")));
         }
         if !is_fenced && self.scenario.lockspaces.iter().any(|lockspace| !lockspace.format.has_timeout()) {
-            let cause = "The leases have no timeout, so those of a dead host stay blocked until a person acts.";
+            let cause =
+                "The leases have no timeout, so a dead host's leases stay blocked until an operator intervenes.";
             let cost = "A host that cannot renew its leases then loses them. Change the kind of lease only while no host \
                 uses it.";
             let order = "Use leases with a timeout (`timeout = true`).";
@@ -104,9 +101,9 @@ impl Proposals<'_> {
     pub(super) fn add_lease_for_restart(&mut self) {
         if self.has_ovirt() && self.lacks_lease() {
             let cause =
-                "The VM has no lease. So the manager starts it elsewhere only once it knows that its host is off.";
+                "The VM has no lease, so the manager restarts it elsewhere only once the old host is known to be off.";
             let order = "Give the VM a lease, so that the manager can start it elsewhere without fencing.";
-            let cost = "sanlock then kills the VM in a storage outage that outlasts its lease.";
+            let cost = "(The price: sanlock then kills the VM if a storage outage outlasts its lease.)";
             let setter = Setter::new(Key::Lease, "lease=true".to_owned(), cause, order).costs(cost);
             self.add(Setter { title: GIVE_A_LEASE, ..setter });
         }
@@ -123,7 +120,7 @@ impl Proposals<'_> {
             return add(
                 Key::PowerManagement,
                 "power_management=honest",
-                "The manager cannot fence (power off) a host that does not answer, so it never learns that the host is down.",
+                "The manager cannot fence (power off) an unresponsive host, so it never learns that the host is down.",
                 "Set up power management for each host, and test that it really switches the host off.",
                 "The manager then also switches off a healthy host that it cannot reach.",
             );
@@ -150,7 +147,7 @@ impl Proposals<'_> {
             add(
                 Key::FencingPolicy,
                 "hosts_with_broken_connectivity_threshold=100",
-                "The fencing policy spares all hosts if many of them do not answer.",
+                "The fencing policy spares all hosts if many of them are unresponsive.",
                 "In the cluster's fencing policy, raise the threshold of hosts with connectivity issues to 100 %.",
                 "A fault of the management network can then switch off many healthy hosts.",
             );

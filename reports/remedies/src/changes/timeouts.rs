@@ -13,7 +13,7 @@ use tune::words::price;
 
 /// sanlock's defaults, in seconds.
 const IO_TIMEOUT: u64 = 10;
-const WATCHDOG: u64 = 60;
+pub(super) const WATCHDOG: u64 = 60;
 /// Without a known outage or latency, the io_timeouts between these are tried.
 const IO_TIMEOUT_MIN: u64 = 5;
 const IO_TIMEOUT_MAX: u64 = 29;
@@ -50,7 +50,8 @@ impl Proposals<'_> {
         }
         let grace = setting(self.scenario).kill_grace() as u64;
         if self.any_host(|host| host.kill_grace != grace) {
-            let cause = differs("The time that sanlock gives programs to end before it kills them", Setting::KillGrace);
+            let cause =
+                differs("The time that sanlock gives programs to exit before it kills them", Setting::KillGrace);
             setters.push(Setter::new(Key::KillGrace, format!("kill_grace={grace}"), cause, back("kill_grace", grace)));
         }
         setters.into_iter().for_each(|setter| self.add(setter));
@@ -62,8 +63,8 @@ impl Proposals<'_> {
         for seconds in [surviving_io_timeout(outage), outage / 5 + 2] {
             if seconds > self.io_timeout() {
                 let cause = format!(
-                    "{}, which is too short for an outage of {outage} s. That is sanlock's time limit for one disk \
-                     request, and a host gives its leases up if it cannot renew them for 8 times as long.",
+                    "{}, which is too short for an outage of {outage} s. A host gives up its leases after 8 \
+                     io_timeouts without a renewal; io_timeout is sanlock's time limit for one disk request.",
                     self.values(Setting::IoTimeout)
                 );
                 self.add(self.io_timeout_of(seconds, cause, format!("Set `io_timeout = {seconds}`."), &how));
@@ -77,7 +78,7 @@ impl Proposals<'_> {
         let slowest = late.map(|io| io.to.micros_since(io.from())).fold(self.scenario.latency.high, u64::max) / SECOND;
         if (self.io_timeout()..OUTAGE_MAX / 6).contains(&slowest) {
             let cause = format!(
-                "{}, but the storage takes up to {slowest} s for one request. An I/O that is late counts as failed.",
+                "{}, but the storage takes up to {slowest} s for one request. A late I/O counts as failed.",
                 self.values(Setting::IoTimeout)
             );
             let order = |seconds| format!("Make the storage faster, or set `io_timeout = {seconds}`.");
@@ -93,8 +94,10 @@ impl Proposals<'_> {
             self.io_timeout_of(seconds, cause.to_owned(), format!("Set `io_timeout = {seconds}`."), NEW_IO_TIMEOUT)
         };
         let too_long = self.wait_for_lease(&values);
-        let too_short = format!("{values}. A host gives its leases up if it cannot renew them for 8 times as long.");
-        let shorter = (IO_TIMEOUT_MIN..own.min(2 * IO_TIMEOUT_MAX))
+        let too_short = format!("{values}. A host gives up its leases after 8 io_timeouts without a renewal.");
+        // A faster failover must not cost the leases in an outage that they survive now.
+        let needed = self.longest_outage().map(surviving_io_timeout).filter(|needed| *needed <= own);
+        let shorter = (needed.unwrap_or(0).max(IO_TIMEOUT_MIN)..own.min(2 * IO_TIMEOUT_MAX))
             .rev()
             .map(|seconds| step(seconds, &too_long))
             .collect::<Vec<_>>();
@@ -119,7 +122,7 @@ impl Proposals<'_> {
 
     /// Says that a timeout with these `values` delays the next owner.
     fn wait_for_lease(&self, values: &str) -> String {
-        let general = || format!("{values}. A lease is free only after 8 io_timeouts and the watchdog timeout.");
+        let general = || format!("{values}. A lease is free only after 8 io_timeouts plus the watchdog timeout.");
         self.account.lease_wait.as_ref().map_or_else(general, |wait| wait.text.clone())
     }
 
@@ -130,8 +133,8 @@ impl Proposals<'_> {
         let mut cost = format!("{}.", price(&old, &new));
         if new.io_timeout < old.io_timeout {
             cost += &format!(
-                " In exchange, leases survive only outages of up to {} s, and each I/O must end within {seconds} s, or no \
-                 host can join. So measure the latency of your storage first.",
+                " In exchange, leases survive only outages of up to {} s, and each I/O must complete within \
+                 {seconds} s, or no host can join. So measure the latency of your storage first.",
                 new.survives()
             );
         }
@@ -143,9 +146,8 @@ impl Proposals<'_> {
 
     fn watchdog_of(&self, seconds: u64, cause: String, mut order: String) -> Setter {
         let old = setting(self.scenario);
-        let is_old = |host: &scenarios::HostPlan| {
-            host.profile.or(host.release).unwrap_or(self.head.profile) == ProfileName::Sanlock385
-        };
+        let is_old =
+            |host: &scenarios::HostPlan| scenarios::profile_of_host(host, self.head.profile) == ProfileName::Sanlock385;
         if seconds != WATCHDOG && self.any_host(is_old) {
             order = format!(
                 "sanlock 3.8.5 has no setting for this, because its watchdog timeout is always {WATCHDOG} s. Upgrade to a \

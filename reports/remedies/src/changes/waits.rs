@@ -19,7 +19,8 @@ impl Proposals<'_> {
         {
             let cause = match outage {
                 _ if was_longer => format!(
-                    "{before}, although sanlock gives its leases up after {} s. A program cannot end while its I/O waits.",
+                    "{before}, although sanlock gives up its leases after {} s. A program cannot exit while its I/O \
+                     is pending.",
                     setting(self.scenario).lost_after()
                 ),
                 Some(outage) => format!("{before}, but the outage lasts {outage} s."),
@@ -31,7 +32,7 @@ impl Proposals<'_> {
     }
 }
 
-/// Another wait for the storages that need one. The words are about the first of them.
+/// Another wait for the storages that need one.
 pub(super) struct Wait {
     /// As `--set` takes them.
     pub(super) settings: String,
@@ -40,7 +41,7 @@ pub(super) struct Wait {
     /// The new value, as the object of "set".
     pub(super) words: String,
     pub(super) was_longer: bool,
-    /// Whether it had an end before.
+    /// Whether any of them had an end before.
     pub(super) is_finite: bool,
 }
 
@@ -70,6 +71,14 @@ impl Wait {
         waits.reduce(|mut first, other| {
             let [own, more] = [&first, &other].map(|it| it.settings.parse::<scenarios::Settings>().unwrap_or_default());
             first.settings = more.and(&own).to_string();
+            if !first.words.contains(&other.words) {
+                first.words += &format!(". Also set {}", other.words);
+            }
+            if other.was_longer && !first.was_longer {
+                first.before = other.before;
+            }
+            first.was_longer |= other.was_longer;
+            first.is_finite |= other.is_finite;
             first
         })
     }
@@ -86,7 +95,7 @@ impl Wait {
                 (fitting.timeo, fitting.retrans.max(((seconds / setting.io_timeout).ceil() as u32).saturating_sub(1)));
             let before = match mount.first_failure() {
                 Some(micros) => format!(
-                    "The mount (timeo={},retrans={}) ends I/O to storage {name} after {} s",
+                    "The mount (timeo={},retrans={}) fails I/O to storage {name} after {} s",
                     mount.timeo,
                     mount.retrans,
                     micros / SECOND
@@ -108,12 +117,12 @@ impl Wait {
         match storage.kind {
             StorageKind::Multipath => wait(
                 format!("no_path_retry={retries}"),
-                format!("multipath's queue (no_path_retry) ends I/O to storage {name} after about {after} s"),
+                format!("multipath's queue (no_path_retry) fails I/O to storage {name} after about {after} s"),
                 of_multipath,
             ),
             StorageKind::Nfs => wait(
                 format!("fails_after={seconds}s"),
-                format!("The NFS timeout (fails_after) ends I/O to storage {name} after {after} s"),
+                format!("The NFS timeout (fails_after) fails I/O to storage {name} after {after} s"),
                 of_nfs,
             ),
             StorageKind::Hard if is_stated_hard(scenario, index) => wait(

@@ -68,7 +68,7 @@ impl Failure<'_> {
             rows.push(PictureRow { cells });
         }
         let title = |sector: &Sector| match sector {
-            Sector::Record => "Owner record".to_owned(),
+            Sector::Record => "Leader record".to_owned(),
             Sector::Block(id) => format!("Vote of {}", self.name_of(*id)),
         };
         let lease = self.names().lease(self.lease).to_string();

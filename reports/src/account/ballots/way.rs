@@ -65,17 +65,17 @@ impl Failure<'_> {
     /// Names a write by what it says. `None`: the I/O is a read.
     fn purpose(&self, io: &OddIo) -> Option<String> {
         let write = self.log.writes.iter().find(|write| write.issued == io.issued)?;
-        let did = match (write.content.record(), write.content.block(), write.content.vote()) {
+        let kind = match (write.content.record(), write.content.block(), write.content.vote()) {
             (Some(record), ..) if record.owner.is_some() => {
-                format!("recorded the winner of version {}", record.version)
+                format!("commit write (version {})", record.version)
             }
-            (Some(record), ..) => format!("released version {}", record.version),
-            (_, Some(block), Some(vote)) if block.released() => format!("released version {}", vote.version),
-            (_, Some(block), None) if block.released() => "withdrew from a ballot".to_owned(),
-            (.., Some(vote)) => format!("voted in version {}", vote.version),
-            (_, block, None) => format!("began a ballot for version {}", block?.lver),
+            (Some(record), ..) => format!("release write (version {})", record.version),
+            (_, Some(block), Some(vote)) if block.released() => format!("release write (version {})", vote.version),
+            (_, Some(block), None) if block.released() => "write to withdraw from a ballot".to_owned(),
+            (.., Some(vote)) => format!("vote write (version {})", vote.version),
+            (_, block, None) => format!("prepare write (version {})", block?.lver),
         };
-        Some(format!("The write by which {} {did}", self.names().host(io.host)))
+        Some(format!("{:#}'s {kind}", self.names().host(io.host)))
     }
 
     /// Whether a fault has hit none of the told writes: not while its request ran, not while it was in flight, and not

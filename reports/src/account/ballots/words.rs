@@ -55,12 +55,12 @@ impl Failure<'_> {
     /// Names a candidate in a sentence about `voter`.
     fn candidate_words(&self, candidate: Candidate, voter: HostId) -> String {
         let name = if candidate.id == voter { "itself".to_owned() } else { self.name_of(candidate.id).to_string() };
-        if self.is_earlier_generation(candidate) { format!("{name} (as it was before it rejoined)") } else { name }
+        if self.is_earlier_generation(candidate) { format!("{name} (in its old generation)") } else { name }
     }
 
     fn winners_words(&self, winners: [Candidate; 2]) -> String {
         let [one, two] = winners.map(|winner| self.name_of(winner.id));
-        if one == two { format!("{one} before it rejoined, and {one} after that") } else { format!("{one} and {two}") }
+        if one == two { format!("the old and the new generation of {one}") } else { format!("{one} and {two}") }
     }
 
     /// Says what has gone wrong in the ballot.
@@ -68,26 +68,26 @@ impl Failure<'_> {
         let has_lost_vote = self.losses.iter().any(|(_, loss)| matches!(loss, Loss::Vote(_)));
         match self.flaw {
             Flaw::TwoWinners(version, winners) if has_lost_vote => {
-                format!("A vote was erased, so version {version} got two winners: {}.", self.winners_words(winners))
+                format!("A vote was erased, so version {version} had two winners: {}.", self.winners_words(winners))
             }
             Flaw::TwoWinners(version, winners) => {
-                format!("Version {version} got two winners: {}.", self.winners_words(winners))
+                format!("Version {version} had two winners: {}.", self.winners_words(winners))
             }
             Flaw::FalseRelease(host) => {
                 format!("An old write made it look as if {} had released the lease.", self.names().host(host))
             }
             Flaw::LostMark(host) => format!(
-                "A host that shares the lease marks that in its sector. Here the mark of {} was erased.",
+                "A host that shares the lease sets a mark in its own sector. Here the mark of {} was erased.",
                 self.names().host(host)
             ),
-            Flaw::OldRecord => "A late write put an outdated owner record back, and a host believed it.".to_owned(),
+            Flaw::OldRecord => "A late write restored a stale leader record, and a host trusted it.".to_owned(),
             Flaw::EarlierGeneration(host, _) => format!(
-                "A host that rejoins counts as a new one. Here {} had to follow its vote from before, and took that \
-                 win for its own. To all others, that owner is gone and the lease is free.",
+                "A host that rejoins counts as a new one. Here {} had to adopt its old vote, and mistook that win \
+                 for its own. To the other hosts, that owner is gone and the lease is free.",
                 self.names().host(host)
             ),
-            Flaw::Blockade => "A late write left outdated data on the disk, which no later ballot got past.".to_owned(),
-            Flaw::OldVersion => "A host held a ballot for a version that was already over.".to_owned(),
+            Flaw::Blockade => "A late write left stale data on the disk, which blocked every later ballot.".to_owned(),
+            Flaw::OldVersion => "A host ran a ballot for a version that was already over.".to_owned(),
         }
     }
 
@@ -150,11 +150,15 @@ impl Failure<'_> {
         let (version, winner) = commit.commit()?;
         let (voter, host) = (self.id_of(commit.host)?, self.names().host(commit.host));
         let whom = self.candidate_words(winner, voter);
-        let text = format!("{host:#} voted for {whom} as the owner of version {version}, and won");
+        let text = if winner.id == voter {
+            format!("{host:#} voted for {whom} as the owner of version {version}, and won")
+        } else {
+            format!("{host:#} ran a ballot that chose {whom} as the owner of version {version}")
+        };
         let mut details = Vec::new();
         if self.misled == Some(commit) {
             if self.commits.iter().any(|earlier| earlier.host == commit.host && earlier.issued < commit.issued) {
-                details.push("It was trying again to get the lease.".to_owned());
+                details.push("It was retrying the acquisition.".to_owned());
             }
             details.extend(self.reason_sentence(commit, version));
         }
@@ -173,9 +177,9 @@ impl Failure<'_> {
         if commit.fate.is_copy || commit.fate.failed.is_some() && !is_overtaken {
             None
         } else if commit.landed().is_none() && commit.fate.ended.is_some() {
-            Some("It sent the result to the owner record, but that write never arrived there.")
+            Some("Its write of the result to the leader record never landed.")
         } else if commit.landed().is_none() || is_overtaken {
-            Some("It sent the result to the owner record, but that write was delayed.")
+            Some("Its write of the result to the leader record was delayed.")
         } else {
             None
         }
@@ -189,18 +193,20 @@ impl Failure<'_> {
         let is_misread = was_misled || first.host != commit.host;
         let read = match commit.reason? {
             TakeoverReason::Released => "that the owner had released the lease",
-            TakeoverReason::Mine if is_misread => "in the owner record that the lease was its own",
-            TakeoverReason::Free if is_misread => "in the owner record that the lease was free",
+            TakeoverReason::Mine if is_misread => "in the leader record that the lease was its own",
+            TakeoverReason::Free if is_misread => "in the leader record that the lease was free",
             _ => return None,
         };
-        let again = if first.version == version && was_misled { ", and so began this version again" } else { "" };
+        let again =
+            if first.version == version && was_misled { ", and so contended for this version again" } else { "" };
         let is_early = commit.reason == Some(TakeoverReason::Free) && first.version == version && !was_misled;
-        let when = if is_early {
-            format!(", before that record named {}", self.names().host(first.host))
-        } else {
-            String::new()
-        };
-        Some(format!("It had read {read}{again}{when}."))
+        if is_early {
+            let owner = self.names().host(first.host);
+            return Some(format!(
+                "It had read the leader record before {owner}'s win was recorded there, so it saw a free lease."
+            ));
+        }
+        Some(format!("It had read {read}{again}."))
     }
 
     /// Says which votes of other hosts were on the disk when `voter` cast the vote that `commit` records. `None`: that
@@ -214,7 +220,7 @@ impl Failure<'_> {
         let mut others = self.log.votes_at(version, cast);
         others.retain(|(id, ..)| *id != voter);
         if let Some((id, ..)) = others.iter().find(|(_, vote, _)| vote.candidate == winner) {
-            return Some(format!("It had found that vote of {}, and had to follow it.", self.name_of(*id)));
+            return Some(format!("Paxos required it to adopt {}'s earlier vote.", self.name_of(*id)));
         }
         let Flaw::TwoWinners(spoilt, [_, later]) = self.flaw else { return None };
         if (version, winner) != (spoilt, later) {
@@ -225,7 +231,7 @@ impl Failure<'_> {
         }
         let (id, vote, _) = others.into_iter().find(|(.., stored)| stored.landed < begun)?;
         let whom = self.candidate_words(vote.candidate, id);
-        Some(format!("It did not follow the vote of {} for {whom}, which was on the disk.", self.name_of(id)))
+        Some(format!("It did not adopt the vote of {} for {whom}, which was on the disk.", self.name_of(id)))
     }
 
     /// Tells what a write has destroyed.
@@ -243,7 +249,7 @@ impl Failure<'_> {
         let (host, age) = (self.names().host(write.host), write.landed()?.at.micros_since(write.issued.at));
         let when = if age < SECOND { "only now".to_owned() } else { format!("{} late", length(age)) };
         let what = if write.fate.is_copy { "A duplicate of an old write" } else { "An old write" };
-        Some(format!("{what} of {host} reached the disk {when}"))
+        Some(format!("{what} by {host} reached the disk {when}"))
     }
 
     fn record_sentences(&self, write: &Write) -> Option<(String, Vec<String>)> {
@@ -253,9 +259,9 @@ impl Failure<'_> {
             None => format!("version {} was released", record.version),
         };
         let text = if write.is_overtaken() {
-            format!("{}, and overwrote the owner record", self.late_words(write)?)
+            format!("{}, and overwrote the leader record", self.late_words(write)?)
         } else {
-            format!("{:#} had fallen behind, and overwrote the owner record", self.names().host(write.host))
+            format!("{:#} had fallen behind, and overwrote the leader record", self.names().host(write.host))
         };
         Some((text, vec![format!("The record had said that {}. Now it said that {}.", says(old), says(new))]))
     }
@@ -264,7 +270,11 @@ impl Failure<'_> {
         let (host, owner) = (self.names().host(write.host), self.name_of(id));
         let is_own = self.id_of(write.host) == Some(id);
         let lost = match loss {
-            Loss::Vote(vote) if is_own => format!("its vote for {}", self.candidate_words(vote.candidate, id)),
+            // An overtaken write is the subject of its sentence, so "its" would mislead.
+            Loss::Vote(vote) if vote.candidate.id == id && write.is_overtaken() => format!("{owner}'s vote"),
+            Loss::Vote(vote) if is_own && !write.is_overtaken() => {
+                format!("its vote for {}", self.candidate_words(vote.candidate, id))
+            }
             Loss::Vote(vote) => format!("the vote of {owner} for {}", self.candidate_words(vote.candidate, id)),
             Loss::Mark => format!("the mark by which {owner} shared the lease"),
             Loss::Claim | Loss::Record => format!("what {owner} had written before"),
@@ -272,20 +282,20 @@ impl Failure<'_> {
         let new = write.stored?.content;
         let mut details = Vec::new();
         let text = if new == Content::Damaged {
-            let how = if write.fate.is_corrupted { "with a wrong bit" } else { "only in part" };
-            format!("A write of {host} reached the disk {how}, and destroyed {lost}")
+            let how = if write.fate.is_corrupted { "with a flipped bit" } else { "only in part" };
+            format!("A write by {host} reached the disk {how}, and destroyed {lost}")
         } else if write.is_overtaken() {
             details.extend(self.timeout_sentence(write));
             format!("{}, and erased {lost}", self.late_words(write)?)
         } else if !is_own {
             format!("{host:#} wrote into the sector of {owner}, and erased {lost}")
         } else if write.is_of_earlier_version() {
-            format!("{host:#} repeated an earlier write, and erased {lost}")
+            format!("{host:#} retried an earlier write, and erased {lost}")
         } else if new.block()?.released() {
             details.extend(self.unfinished_commit_sentence(write).map(str::to_owned));
             format!("{host:#} gave up, and erased {lost}")
         } else {
-            details.push("Disk Paxos demands that a host keeps its vote.".to_owned());
+            details.push("Disk Paxos requires a host to keep its vote.".to_owned());
             format!("{host:#} began another ballot, and erased {lost}")
         };
         if self.flaw == Flaw::FalseRelease(write.host) {
@@ -299,7 +309,7 @@ impl Failure<'_> {
         let memberships = &self.setup.hosts[usize::from(write.host.0)].memberships;
         let timeout = u64::from(memberships.iter().map(|member| member.io_timeout).max()?) * SECOND;
         let is_late = write.landed()?.at.micros_since(write.issued.at) + SECOND > timeout;
-        (is_late && !write.fate.is_ghost).then(|| "sanlock gives a write up at its io_timeout, and goes on.".to_owned())
+        (is_late && !write.fate.is_ghost).then(|| "sanlock had waited only io_timeout for it.".to_owned())
     }
 
     /// Says what had become of the last told commit of a host when the host issued `write`. `None`: it had landed or
@@ -308,10 +318,10 @@ impl Failure<'_> {
         let commit = self.commits.iter().rfind(|commit| commit.host == write.host && commit.issued < write.issued)?;
         let has_failed = commit.fate.failed.is_some_and(|failed| failed < write.issued);
         match (has_failed, commit.is_in_flight_at(write.issued) && !commit.fate.is_copy) {
-            (true, true) => Some("Its write to the owner record had failed, but could still land."),
-            (true, false) if commit.asked == write.asked => Some("Its write to the owner record had failed."),
+            (true, true) => Some("Its write to the leader record had failed, but could still land."),
+            (true, false) if commit.asked == write.asked => Some("Its write to the leader record had failed."),
             (false, true) => {
-                Some("sanlock had stopped waiting for its write to the owner record, which was still in flight.")
+                Some("sanlock had stopped waiting for its write to the leader record, which was still in flight.")
             }
             _ => None,
         }

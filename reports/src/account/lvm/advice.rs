@@ -138,8 +138,8 @@ impl Adviser<'_> {
                 "Reboot a host whose lvmlockd has died",
                 "This group fences: hosts cut a failed host off from the disks by removing its SCSI reservation key. \
                  Do not start the group again after lvmlockd has died, because that replaces the key. Deactivate the \
-                 volumes, and reboot the host. Letting a new lvmlockd adopt the old locks is no way out: LVM then \
-                 refuses all activations and changes there. That is read from LVM's source, and was not tried.",
+                 volumes, and reboot the host. Letting a new lvmlockd adopt the old locks does not help: LVM then \
+                 refuses all activations and changes there. This is inferred from LVM's source, and was not tried.",
                 None,
             ),
             Hazard::OrphanLeft => Advice::by(
@@ -155,7 +155,7 @@ impl Adviser<'_> {
                  group's setting ptpl asks it to keep them through a power loss, from each host's next start on; \
                  `leaselab explain set-up-fencing` has that step. Power a fenced host off before its storage returns: \
                  its volumes are still active. On emulated hosts that ran the real programs, a fenced host wrote again \
-                 once the keys were gone. That ptpl prevents this is read from LVM's source, and was not tried.",
+                 once the keys were gone. The effect of ptpl is inferred from LVM's source, and was not tried.",
                 None,
             ),
             Hazard::SameHostId => Advice::new(
@@ -231,7 +231,7 @@ impl Adviser<'_> {
         let is_left =
             |group: &LockspaceIx| self.account.facts.iter().all(|fact| fact.kind != Kind::GroupRemoved(*group));
         let other = lvm.all_groups().find(is_left).filter(|_| self.has_step(Kind::GroupRemoved(self.group)))?;
-        let text = "LVM keeps one lock for changes to the set of volume groups, and it went with the removed group. \
+        let text = "LVM keeps one lock for changes to the set of volume groups, and the removed group contained it. \
             Until another group has it, no command can create or remove a group.";
         let other = shown(&lvm.group(other).name).to_string();
         Some(Advice::by("Enable the global lock in another group", text, &[&procedures::ENABLE_GLOBAL_LOCK], &other))
@@ -253,11 +253,11 @@ impl Adviser<'_> {
                 With persist in `--setlockargs`, another host fences it (cuts it off from the disks) and takes them.";
             Advice::by("Let hosts fence each other", text, &[&procedures::SET_UP_FENCING], &self.name)
         } else if is_off_time && (self.has_step(Kind::StorageLost) || self.has_step(Kind::PowerLost)) {
-            let text = "The locks of a failed host expire after 8 times io_timeout (sanlock's time limit for one disk \
-                request) plus the watchdog's timeout. With persist in `--setlockargs`, another host can fence it (cut \
-                it off from the disks) without that second wait. `lvmlockd --sanlock-timeout` sets the io_timeout; a \
-                shorter one also survives only shorter outages. `leaselab what-if` compares such settings. For the \
-                steps, see `leaselab explain new-timeout` and `leaselab explain set-up-fencing`.";
+            let text = "The locks of a failed host expire after 8 times io_timeout (sanlock's time limit for one \
+             disk request) plus the watchdog's timeout. With persist in `--setlockargs`, another host can fence it \
+             (cut it off from the disks) without that second wait. `lvmlockd --sanlock-timeout` sets the io_timeout; \
+             a lower value also tolerates only shorter outages. `leaselab what-if` compares such settings. For the \
+             steps, see `leaselab explain new-timeout` and `leaselab explain set-up-fencing`.";
             Advice::new("Choose the timeout, or fencing", text, None)
         } else {
             return None;

@@ -95,7 +95,7 @@ impl Writer<'_> {
         let since = activation(host).map_or(Instant::START, |fact| fact.at);
         let is_fault = |fact: &&Fact| matches!(fact.kind, Kind::StorageLost | Kind::Repaired | Kind::Fault);
         let faults = before().filter(|fact| fact.at >= since && fact.host == Some(host)).filter(is_fault);
-        let text = format!("A write of {first} reached {volume} after one of {second}");
+        let text = format!("A write by {first} reached {volume} after one by {second}");
         let write = Fact { at, host: Some(host), ..Fact::new(Kind::Command, text) };
         let steps = faults.take(STEPS_MAX - 3).chain(activation(host)).chain(activation(other));
         self.set_steps(steps.cloned().chain([write]).collect::<Vec<_>>());
@@ -200,10 +200,10 @@ impl Writer<'_> {
             self.refusal(loss).is_some_and(|fact| fact.kind == Kind::CommandFailed(Outcome::FencingFailed));
         match (closing.map(|fact| (fact.kind, self.time(fact.at))), fenced) {
             (Some((Kind::Reset, time)), _) => format!("Its watchdog reset it at {time}."),
-            (Some((Kind::PowerLost, time)), None) => format!("It went off at {time}."),
+            (Some((Kind::PowerLost, time)), None) => format!("It lost power at {time}."),
             _ if has_fencing_failed => "It could not be fenced (cut off) from all disks of the group.".to_owned(),
             (Some((Kind::PowerLost, time)), Some(fenced)) => {
-                format!("It went off at {time}, and was fenced (cut off from the disks) at {}.", self.time(fenced.at))
+                format!("It lost power at {time}, and was fenced (cut off from the disks) at {}.", self.time(fenced.at))
             }
             (_, Some(fenced)) => {
                 format!("It was fenced (cut off from the disks) at {}, and needed no reset.", self.time(fenced.at))

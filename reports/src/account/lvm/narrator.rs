@@ -86,7 +86,7 @@ impl LvmNarrator {
             Event::Lvm { step, .. } => self.step_fact(names, host, step),
             Event::VolumeWrite { lock, stage: WriteStage::Landed, .. } => {
                 let other = superseded?;
-                let text = format!("A write of {who} reached {}", names.guarded(lock));
+                let text = format!("A write by {who} reached {}", names.guarded(lock));
                 Some(about(lock, Kind::LateWrites(LateWrites { other, count: 1, until: at }), text))
             }
             Event::WriteAccess { disk, may_write: false, .. } => {
@@ -129,7 +129,7 @@ impl LvmNarrator {
             Event::Chosen(Action::KillWdmd { .. }) => Some(self.kill_fact(names, at, host, "wdmd")),
             Event::Chosen(Action::StartDaemon { .. }) => Some(general?.with_detail("It had no record of any lock.")),
             Event::WdmdUp { .. } => {
-                let fact = Fact::new(Kind::Repaired, format!("wdmd was started again on {who}"));
+                let fact = Fact::new(Kind::Repaired, format!("wdmd was restarted on {who}"));
                 let Some(_) = self.active(names, host, None) else { return Some(fact) };
                 let fact = Fact { kind: Kind::Hazard(Hazard::WdmdRestarted), ..fact };
                 Some(fact.with_detail("It knew of no lock, and kept the watchdog from resetting the host."))
@@ -276,7 +276,7 @@ impl LvmNarrator {
                 let has_same_id = |other: &Key| other.0 & HOST_ID_BITS == key.0 & HOST_ID_BITS;
                 let ((_, missed), _) = self.keys.iter().find(|((on, _), other)| *on == disk && has_same_id(other))?;
                 let text = format!("{who:#} tried to fence {}, and removed nothing", names.host(*missed));
-                let detail = "That host had the key of another generation, but lvmlockd took it for fenced.";
+                let detail = "That host had the key of another generation, but lvmlockd considered it fenced.";
                 Some(Fact::new(Kind::Hazard(Hazard::KeyMissed), text).with_detail(detail))
             }
             LvmStep::End { command, outcome } => self.command_fact(names, host, command, outcome),
@@ -293,7 +293,7 @@ impl LvmNarrator {
         }
         if outcome == Outcome::Hangs {
             let fact = Fact::new(Kind::CommandFailed(outcome), format!("The new lvmlockd on {who} hung"));
-            let detail = "With --adopt 1, that of LVM 2.03.25 to 2.03.40 adopts no lock, and answers no command.";
+            let detail = "With --adopt 1, lvmlockd 2.03.25 to 2.03.40 adopts no lock, and answers no command.";
             return Some(fact.with_detail(detail));
         }
         if outcome != Outcome::Done {

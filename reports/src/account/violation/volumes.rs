@@ -59,14 +59,14 @@ impl Draft<'_> {
         let (full, start, overlaps) = (self.names.in_full(lock), self.time(since), is_volume && !overlap.is_empty());
         let both = match (is_volume, overlaps) {
             (true, true) => format!("From {start} on, {full} was active on both {old_host} and {new_host}."),
-            (true, false) => format!("From {start} on, {full} was active on {new_host}, while a write was on its way."),
+            (true, false) => format!("From {start} on, {full} was active on {new_host}, while a write was in flight."),
             (false, _) => format!("At {start}, {new_host} began to change {full}, before {old_host} had finished."),
         };
         let count = self.record.facts.iter().filter(|fact| (fact.host, fact.subject) == (write.host, write.subject));
         let count = count.map(|fact| if let Kind::LateWrites(series) = fact.kind { series.count } else { 0 }).sum();
         let writes = match count {
-            1 => format!("A write of {old_host} reached it at {}.", self.time(write.at)),
-            _ => format!("{} writes of {old_host} reached it, the first at {}.", grouped(count), self.time(write.at)),
+            1 => format!("A write by {old_host} reached it at {}.", self.time(write.at)),
+            _ => format!("{} writes by {old_host} reached it, the first at {}.", grouped(count), self.time(write.at)),
         };
         (self.lead, self.harm) = (format!("{both} {writes}"), rule(property).harm());
         self.moment = Fact { kind: Kind::Violation, ..write.clone() };
@@ -146,7 +146,7 @@ impl Draft<'_> {
         self.harm = "";
         self.lead = format!(
             "At {}, lvmlockd on {one} and on {two} both held {lease}. A lock exists to prevent exactly this. Up to \
-             {}, no write of one host followed the other's use of it, but nothing ruled that out.",
+             {}, neither host wrote after the other had used it, but nothing ruled that out.",
             self.time(self.at),
             self.time(self.record.end)
         );

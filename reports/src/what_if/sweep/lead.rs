@@ -33,10 +33,10 @@ impl Sweep {
             [axis] => format!("{} {}", axis.setting, self.good_values(Choice::is_good)),
             _ => format!("{} of {} of {}", good().count(), counted(self.choices.len() as u64, "pair"), self.settings()),
         };
-        let at_least = if counts().any(|runs| runs > fewest) { "at least " } else { "" };
+        let more = if counts().any(|runs| runs > fewest) { " or more" } else { "" };
         let each = if counts().count() > 1 { " each" } else { "" };
         let bug = if self.files.iter().any(|it| !it.known_bugs.is_empty()) { ", but a known bug remains" } else { "" };
-        format!("{before}{values}: {} in {at_least}{}{each}{bug}", self.goal(), counted(fewest, "run"))
+        format!("{before}{values}: {} ({}{more}{each}){bug}", self.goal(), counted(fewest, "run"))
     }
 
     fn headline_without_good_value(&self) -> String {
@@ -87,7 +87,7 @@ impl Sweep {
         if self.is_interrupted {
             let all = self.axes.iter().map(|axis| axis.values.len()).product::<usize>();
             sentences.push(format!(
-                "{} of {all} choices were finished, and edges may lack their further runs.",
+                "{} of {all} choices finished; those at a good/bad boundary may lack their extra runs.",
                 self.choices.len()
             ));
         }
@@ -112,7 +112,7 @@ impl Sweep {
             false => axis.present_value(),
         };
         let values = self.axes.iter().filter_map(value).collect::<Vec<_>>();
-        let subject = if self.files.len() > 1 { "The files have" } else { "The file has" };
+        let subject = if self.files.len() > 1 { "The files currently use" } else { "The file currently uses" };
         (!values.is_empty()).then(|| format!("{subject} {}.", values.join(" and ")))
     }
 
@@ -130,7 +130,7 @@ impl Sweep {
         match &self.conflict()[..] {
             _ if self.files.len() == 1 => None,
             [] => None,
-            [file] => Some(format!("None of them suits {}, whatever the other files need.", self.name_of(*file))),
+            [file] => Some(format!("None of them suits {}, even without the other files.", self.name_of(*file))),
             files => {
                 let needs = files.iter().map(|file| needs(*file)).collect::<Vec<_>>().join(", but ");
                 let is_coarse = self.is_grid() || self.skips_values(&self.choices);
@@ -166,7 +166,7 @@ impl Sweep {
     }
 
     fn failure(&self, file: usize, point: &Point) -> String {
-        if let (0, Some(what)) = (point.bad_runs, &point.failure) {
+        if let (true, Some(what)) = (point.is_gate_worse, &point.failure) {
             return format!("the gate failed: {}", shown(what));
         }
         let (count, longest) = (
@@ -196,9 +196,15 @@ impl Sweep {
     fn split_brains(&self, file: usize) -> Option<String> {
         let of = if self.files.len() > 1 { format!(" in {}", self.name_of(file)) } else { String::new() };
         if self.choices.iter().all(|choice| choice.points[file].badness == Some(Badness::SplitBrain)) {
-            return Some(format!("Each value has split brains{of}. The run below shows one."));
+            return Some(format!("Split brains occur with every value{of}. The run below shows one."));
         }
-        let swept = Some(&self.files[file]).filter(|it| it.has_split_brains && self.recommended().is_some())?;
+        if self.recommended().is_none() {
+            // The table counts only the sample.
+            let is_unlisted = |point: &Point| point.is_gate_worse && point.badness == Some(Badness::SplitBrain);
+            let choice = self.choices.iter().find(|choice| is_unlisted(&choice.points[file]))?;
+            return Some(format!("With {}, a gate run had a split brain{of}.", self.label(choice)));
+        }
+        let swept = Some(&self.files[file]).filter(|it| it.has_split_brains)?;
         Some(match swept.known_bugs.join(", ") {
             bugs if bugs.is_empty() => {
                 format!("Split brains are possible{of}, and the good values may only make them rarer.")
@@ -221,7 +227,8 @@ impl Sweep {
                 ""
             };
             sentences.push(format!(
-                "Of the good values{supported}, {label} costs least: a failover takes about {seconds:.0} s after a host dies."
+                "Of the good values{supported}, {label} gives the fastest failover: about {seconds:.0} s after a \
+                 host dies."
             ));
         }
         let mut waits = choice.points.iter().filter_map(|point| point.wait.as_deref()).collect::<Vec<_>>();
@@ -229,13 +236,14 @@ impl Sweep {
         waits.dedup();
         if !waits.is_empty() {
             sentences.push(format!(
-                "Change how long I/O waits for the storage, too: {label} needs {}.",
+                "Also change how long I/O waits for the storage: {label} needs {}.",
                 waits.join(" and ")
             ));
         }
         if choice.points.iter().any(|point| point.io_errors.value > 0.0) {
-            sentences
-                .push(format!("With {label}, writes can still fail, because I/O waits too briefly for the storage."));
+            sentences.push(format!(
+                "With {label}, writes can still fail, because I/O does not wait long enough for the storage."
+            ));
         }
         sentences
     }
@@ -278,15 +286,19 @@ impl Sweep {
         let points = || self.choices.iter().flat_map(|choice| &choice.points);
         let counts = || points().map(|point| point.runs as u64);
         let (fewest, most) = (counts().min().unwrap_or(0), counts().max().unwrap_or(0));
-        let more = if most > fewest { format!(" ({} at an edge)", grouped(most)) } else { String::new() };
-        let of_gate =
-            if points().any(|point| point.gate_runs > 0) { ", and the gate's runs for those seeds" } else { "" };
+        let more = if most > fewest {
+            format!(" A good value next to a bad value had {} runs.", grouped(most))
+        } else {
+            String::new()
+        };
+        let of_gate = if points().any(|point| point.gate_runs > 0) { ", plus the runs that `gate` adds" } else { "" };
         let mut profiles = self.files.iter().map(|file| file.profile).collect::<Vec<_>>();
         profiles.sort_unstable();
         profiles.dedup();
         let (_, rate) = crate::confidence::clopper_pearson(0, fewest, 0.95);
         format!(
-            "Each {} got {}{more} under {}{of_gate}. Harm in less than {:.1} % of the runs can go unseen (95 % confidence).",
+            "Each {} had {} under {}{of_gate}.{more} Harm that affects under {:.1} % of runs may be missed (95 % \
+             confidence).",
             if self.is_grid() { "pair" } else { "value" },
             counted(fewest, "run"),
             profiles.join(" or "),

@@ -95,9 +95,14 @@ impl<'a> PointRuns<'a> {
         self.sample.iter().zip(0..).filter_map(move |(run, index)| Some((badness(run)?, index)))
     }
 
-    /// Returns the index of the first of the worst runs in the sample. `None`: none is bad.
+    /// Returns the index of the first of the worst runs in the sample. `None`: none is bad, or a gate run is worse.
     pub fn worst(&self) -> Option<usize> {
-        self.bad_runs().min().map(|(_, index)| index)
+        self.bad_runs().min().filter(|(badness, _)| Some(*badness) == self.badness()).map(|(_, index)| index)
+    }
+
+    fn badness(&self) -> Option<Badness> {
+        let of_gate = self.gate.and_then(|gate| gate.failure.as_ref()).map(Badness::of_failure);
+        self.bad_runs().map(|(badness, _)| badness).chain(of_gate).min()
     }
 
     /// Says why a sample without harm proves nothing, although the gate may pass.
@@ -129,6 +134,9 @@ pub struct Point {
     pub(super) bad_runs: usize,
     #[serde(skip)]
     pub badness: Option<Badness>,
+    /// Whether no run of the sample shows that badness.
+    #[serde(skip)]
+    pub(super) is_gate_worse: bool,
     /// What happened in the gate's failed run.
     pub(super) failure: Option<String>,
     pub(super) split_brains: Estimate,
@@ -178,7 +186,8 @@ impl Point {
             reason,
             runs: sample.len(),
             bad_runs: runs.bad_runs().count(),
-            badness: of_sample.or(judgement.failure.as_ref().map(Badness::of_failure)),
+            badness: runs.badness(),
+            is_gate_worse: runs.badness() != of_sample,
             failure: judgement.failure.map(|failure| failure.what),
             split_brains: Estimate::share(sample, Harm::has_split_brain),
             kills: Estimate::share(sample, |run| has_kill(run, variant)),
@@ -240,7 +249,7 @@ pub(super) const CURVES: [Curve; 6] = [
     Curve {
         key: "failover_seconds",
         name: "failover",
-        title: "The cost if a host dies: the wait until its leases are free (calculated)",
+        title: "Failover time: the wait until a dead host's leases are free (calculated)",
         is_share: false,
         of: |point| point.failover_seconds,
     },

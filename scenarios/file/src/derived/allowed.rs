@@ -82,6 +82,11 @@ pub(super) fn allowance(scenario: &Scenario, asked: &Asked) -> Allowance {
         (Need::Migration, has(&[MigrateVm])),
         (Need::FailedMigration, loses_answer || scenario.faults.get(MigrateVm).is_some()),
         (Need::LeaseRemoval, removes_lease),
+        (
+            Need::PoolManagerEnd,
+            has(&[PowerLoss, Fence, Reinstall, DaemonKill, WdmdKill, WdmdStall])
+                || has_event(scenario, |it| *it == Command::Vm(VmCommand::KillAgent)),
+        ),
     ] {
         allowance.allow_if(need, is_allowed);
     }

@@ -51,10 +51,10 @@ impl DerivedWorlds<'_> {
                 (plan.silent_hosts, "silent_hosts"),
                 (plan.broken.is_some(), "a broken disk"),
             ]),
-            Some(_) => return vec!["other worlds than ballots"],
+            Some(_) => return vec!["worlds other than ballots"],
         };
         let others = those_that_apply(&[
-            (self.asked.stray.is_some(), "writes that land after their answer"),
+            (self.asked.stray.is_some(), "writes that land after their completion"),
             (scenario.beyond, "faults beyond the fault model"),
             (scenario.external.is_some(), "real daemons"),
         ]);

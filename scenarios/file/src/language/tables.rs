@@ -76,7 +76,7 @@ pub static SECTIONS: &[Section] = sections! {
         "record": Tables("record", 10_000), NONE, setting(RUNS);
         /// What client processes and administrators do by themselves.
         "workload": Table("workload"), USUAL, setting(RUNS);
-        /// Faults that happen again and again, at random.
+        /// Faults that recur at random.
         "faults": Table("faults"), Means("no faults"), setting(ALL);
         /// How many faults of each kind a run may have.
         "limits": Table("limits"), USUAL, setting(RUNS);
@@ -98,7 +98,7 @@ pub static SECTIONS: &[Section] = sections! {
         "run": Table("run"), USUAL, setting(ALL);
         /// The result that a gate expects.
         "expect": Table("expect"), USUAL, setting(ALL);
-        /// Single fixes that are switched on or off in a profile.
+        /// Individual fixes that are switched on or off in a profile.
         "behaviours": Table("behaviours"), USUAL, setting(ALL & !CLUSTER);
         /// The real cluster that the scenario stands for.
         "site": Table("site"), USUAL, DESCRIBES;
@@ -118,19 +118,19 @@ pub static SECTIONS: &[Section] = sections! {
         "no_path_retry": Text(retries::VALUES), Is("16"), setting(RUNS).needs(Need::QueuedIo);
     }
     "hosts" in ["cluster", "host"] {
-        /// How long sanlock waits for one I/O (its option `-o`). Nearly all times of a lease follow from it. With
-        /// `beyond = true` it may also be 1 or 2.
+        /// How long sanlock waits for one I/O (its option `-o`). Nearly all lease timeouts derive from it. With `beyond
+        /// = true` it may also be 1 or 2.
         "io_timeout": SecondsOrRange(3, 255), Is("10"), setting(WITH_TIME).needs(Need::FollowingLockspace);
         /// The time from the watchdog's last ping to the reset of the host. Hosts may have different values only with
         /// `beyond = true`. With `watchdog = false`, the host joins without its watchdog, as sanlock 5 can. That needs
         /// leases without a timeout, or `beyond = true`.
         "watchdog": SecondsOrRange(2, 600), Is("60"), setting(WITH_SANLOCK | LVM).needs(Need::TimeForNumber);
-        /// How well the watchdog device works. All words but `exact` need `beyond = true`.
+        /// How well the watchdog device works. All values except `exact` need `beyond = true`.
         "device": Word(&[
             ("exact", "The device resets the host on time."),
             ("late", "The device resets the host after twice its timeout."),
             ("broken", "The device never resets the host."),
-            ("frozen", "The device stands still while its host is paused."),
+            ("frozen", "The device stops counting while its host is paused."),
         ]), Is("\"exact\""), fault(RUNS | TIMED);
         /// Whether sanlock uses a watchdog. `false` needs `beyond = true`.
         "use_watchdog": Flag, Is("true"), fault(RUNS | BALLOTS | TIMED | LVM).needs(Need::SilentHosts);
@@ -144,7 +144,7 @@ pub static SECTIONS: &[Section] = sections! {
         /// What the host's clock shows at the start of a run, at least `"1000s"`. The key has an effect only in
         /// `[[host]]`.
         "clock": Duration, Means("another value for each host"), setting(RUNS).needs(Need::SingleHost);
-        /// How many commands a daemon carries out at once.
+        /// How many commands a daemon runs concurrently.
         "workers": Number(1, 64), Follows("8, or 1 with `[check]`", "8"), setting(WITH_TIME);
         /// How long a renewal waits for the late read of the previous renewal.
         "read_extend": Seconds(0, 600), Means("the io_timeout"), setting(WITH_TIME);
@@ -162,7 +162,7 @@ pub static SECTIONS: &[Section] = sections! {
         /// The host id: the number of the host's sector in a lockspace. An area with 4096-byte sectors has space for
         /// only 250 host ids per MiB.
         "id": Number(1, 2_000), Follows("1, 2 and so on", "1"), setting(WITH_SANLOCK | LVM);
-        /// The lockspaces in which the host has another host id than `id`, as in `{ "vgb" = 30 }`.
+        /// The lockspaces in which the host has a host id other than `id`, as in `{ "vgb" = 30 }`.
         "ids": Map("host ids by lockspace"), Is("{}"), setting(WITH_SANLOCK | LVM);
         /// The host name, which sanlock writes to the disk.
         "name": Name(HOST_NAME_MAX), Follows("`hostA`, `hostB` and so on", "\"hostA\""), DESCRIBES;
@@ -195,24 +195,24 @@ pub static SECTIONS: &[Section] = sections! {
         /// Each retry takes 5 s, as with `polling_interval 5`, and multipath needs up to 10 s more. `"fail"` is 0, and
         /// `"queue"` waits until the path is back.
         "no_path_retry": Text(retries::VALUES), Follows("as in `[cluster]`", "16"), setting(RUNS).needs(Need::QueuedIo);
-        /// With `kind = "nfs"`, the mount option of this name, in tenths of a second. The mount options stand in place
-        /// of `fails_after`. If a file has one of them, the others are those of vdsm.
+        /// With `kind = "nfs"`, the mount option of this name, in tenths of a second. Mount options replace
+        /// `fails_after`. If a file sets one, the others default to vdsm's values.
         "timeo": Number(10, 6000), Means("100 beside another mount option"), setting(RUNS);
         /// The mount option of this name. On a soft mount, the I/O of a VM fails after `timeo` × (`retrans` + 1).
         "retrans": Number(1, 100), Means("3 beside another mount option"), setting(RUNS);
-        /// Whether the mount is soft, so that I/O fails at some time.
+        /// Whether the mount is soft, so that I/O eventually fails.
         "soft": Flag, Means("`true` beside another mount option"), setting(RUNS);
         /// Whether the mount is hard, so that I/O waits until the path is back.
         "hard": Flag, Means("the opposite of `soft`"), setting(RUNS);
         /// The version of NFS.
         "vers": Word(&[
-            ("3", "Each I/O fails when its own time is over."),
-            ("4.2", "No I/O fails while the connection stays. A VM cannot end before the server answers again."),
+            ("3", "Each I/O fails when its own timeout expires."),
+            ("4.2", "No I/O fails while the connection stays open. A VM cannot end before the server responds again."),
         ]), Means("`\"3\"` beside another mount option"), setting(RUNS);
         /// What the NFS server does during a cut. With NFS 3, that matters only for `failed_writes`.
         "server": Word(&[
-            ("unreachable", "It gets no packets. The connection stays for 90 s."),
-            ("hangs", "It takes packets, and does not answer. The connection stays."),
+            ("unreachable", "It receives no packets. The connection stays open for 90 s."),
+            ("hangs", "It accepts packets, but does not respond. The connection stays open."),
             ("restarts", "The connection ends at once. If its grace period holds back all I/O, use `reconnect`, not `grace`."),
         ]), Means("`\"unreachable\"` beside a mount option"), setting(RUNS);
         /// How QEMU writes to the disks of VMs on NFS 3, as in libvirt's `io=`. oVirt uses `threads` there.
@@ -225,8 +225,8 @@ pub static SECTIONS: &[Section] = sections! {
             ("vanish", "It never reaches the disk."),
             ("land", "It lands when the path is back, however late, unless its host has gone down or the server `restarts`. That breaks assumption A13."),
         ]), Means("`\"vanish\"`"), setting(RUNS).needs(Need::SoftNfs3);
-        /// The grace period of an NFS 4.2 server that `restarts`. For so long after a cut, and up to 15 s more, a host
-        /// opens no file: joins, acquires, starts of VMs and targets of migrations wait. Other I/O goes on.
+        /// The grace period of an NFS 4.2 server that `restarts`. For this long after a cut, and up to 15 s more, a
+        /// host opens no file: joins, acquires, starts of VMs and targets of migrations wait. Other I/O continues.
         "grace": Duration, Means("none"), setting(RUNS).needs(Need::RestartingNfs4);
         /// The host that serves this storage. When it goes down or freezes, the paths of all hosts hang until it is
         /// back. That does not apply before its first boot, or in the recovery phase.
@@ -238,7 +238,7 @@ pub static SECTIONS: &[Section] = sections! {
     "lockspace" in ["lockspace"] {
         /// The name of the lockspace.
         "name": AREA_NAME, Follows("`LS`, `LS2` and so on", "\"LS\""), DESCRIBES;
-        /// The disk that has the lockspace and its resources.
+        /// The disk that holds the lockspace and its resources.
         "storage": STORAGE, FIRST_STORAGE, setting(ALL);
         /// The io_timeout with which all hosts join this lockspace, in seconds. `--set io_timeout` does not change it.
         "io_timeout": Number(3, 255), Means("that of each host"), setting(WITH_TIME);
@@ -267,7 +267,7 @@ pub static SECTIONS: &[Section] = sections! {
         /// for 4096-byte sectors.
         "align": ALIGN, Follows("as in `[disk]`", "\"1M\""), setting(WITH_SANLOCK).needs(Need::SearchedArea);
         /// The byte at which the area begins, a multiple of `align`. No two areas may overlap, even on different disks.
-        "offset": Number(0, 1 << 40), Means("behind the areas before it"),
+        "offset": Number(0, 1 << 40), Means("after the preceding areas"),
             setting(WITH_SANLOCK).needs(Need::SearchedArea);
     }
     "record" in ["record"] {
@@ -277,7 +277,7 @@ pub static SECTIONS: &[Section] = sections! {
         "id": Number(1, 2_000), Means("a leader that never had an owner"), setting(RUNS);
         /// The generation of that owner.
         "generation": Number(1, 1 << 60), Is("1"), setting(RUNS);
-        /// The second of the owner's clock in which it wrote the record. 0 means that the record is free.
+        /// When the owner wrote the record, in seconds on its own clock. 0 means that the record is free.
         "stamp": Number(0, 1 << 60), Is("0"), setting(RUNS);
         /// The minor version of the format. Below 4, a record does not state the size of its area, which must then be
         /// the usual one.
@@ -303,7 +303,7 @@ pub static SECTIONS: &[Section] = sections! {
     "workload" in ["workload"] {
         /// The number of client processes on each host. In a file with a `[[vm]]` it must be 0.
         "processes": NumberOrRange(0, 16), Follows("2, or 0 with `[[vm]]`", "2"), setting(RUNS);
-        /// Which resource a process asks for.
+        /// Which resource a process requests.
         "style": Word(&[
             ("contend", "Any resource, chosen at random each time."),
             ("failover", "Its own resource in half of the cases, and otherwise any. So the resources of a lost host \
@@ -317,8 +317,8 @@ pub static SECTIONS: &[Section] = sections! {
             ("registered", "The one that stands for the life of the process, as with lvmlockd. sanlock sees the end \
                 of the process only after the request that it has read."),
         ]), Follows("`\"second\"`, or `\"registered\"` with `[[volume_group]]`", "\"second\""), setting(RUNS);
-        /// Whether a host asks for no lease after a join until `sanlock client host_status` lists it, with its
-        /// io_timeout, on every joined host, itself included. An event that acquires then happens later.
+        /// Whether a host that has joined delays its lease requests until `sanlock client host_status` lists it, with
+        /// its io_timeout, on every joined host, itself included. An event that acquires then happens later.
         "waits_until_listed": Flag, Is("false"), OF_PROCESSES;
         /// How long a process holds a lease.
         "hold": Duration, Is("\"0s..30s\""), OF_PROCESSES;
@@ -332,21 +332,21 @@ pub static SECTIONS: &[Section] = sections! {
         "term_exit": Duration, Is("\"10ms..10s\""), setting(RUNS);
         /// The time from SIGKILL to the end of a process.
         "kill_exit": Duration, Is("\"1ms..1s\""), setting(RUNS);
-        /// How long a process goes on working after its daemon has died.
+        /// How long a process keeps working after its daemon has died.
         "orphan_exit": Duration, Is("\"0s..300s\""), setting(RUNS);
         /// The pause until a host joins its lockspaces, after its daemon has started or after it has left.
         "rejoin": Duration, Is("\"100ms..10s\""), setting(RUNS);
         /// The time until a host boots after its watchdog has reset it.
         "reboot": Duration, Is("\"20s..120s\""), setting(RUNS);
-        /// The pause between two questions of an administrator to the daemon. `"0s"` means no questions.
+        /// The pause between an administrator's queries to the daemon. `"0s"` means no queries.
         "inquire": Duration, Is("\"20s..60s\""), setting(RUNS);
         /// The pause between two operations on the first `[[index]]`. `"0s"` means no operations.
         "index": Duration, Is("\"0s\""), setting(RUNS).needs(Need::Index);
     }
     "workload-rates" in ["workload"] {
-        /// A process releases a lease at the moment at which it got it.
+        /// A process releases a lease as soon as it has acquired it.
         "zero_hold_one_in": ANY, Is("8"), OF_PROCESSES;
-        /// An acquire asks for a shared lease.
+        /// An acquire requests a shared lease.
         "shared_one_in": ANY, Is("0"), OF_PROCESSES;
         /// A process converts the lease that it holds to the other mode.
         "convert_one_in": ANY, Is("0"), OF_PROCESSES;
@@ -360,7 +360,7 @@ pub static SECTIONS: &[Section] = sections! {
         "version_one_in": ANY, Is("0"), OF_PROCESSES;
         /// After a refusal, the process sends the owner a request for the lease.
         "request_one_in": ANY, Is("0"), OF_PROCESSES;
-        /// An administrator sends an event to another host, in place of a question.
+        /// An administrator sends an event to another host, instead of a query.
         "event_one_in": ANY, Is("0"), setting(RUNS);
         /// A process names a program that sanlock runs in place of sending SIGTERM.
         "killpath_one_in": ANY, Is("0"), OF_PROCESSES;
@@ -381,15 +381,16 @@ pub static SECTIONS: &[Section] = sections! {
     "fault" in [FAULT] {
         /// For a timed fault, the mean time between two occurrences in the cluster. It must not be zero.
         "every": Duration, Is("\"60s..600s\""), setting(RUNS);
-        /// For a fault that has no `every`, the number of I/Os or other occasions per fault. A smaller number means more faults.
+        /// The probability of an I/O fault or a client fault: with `one_in = 10`, each eligible I/O or client action
+        /// has a 1 in 10 chance of the fault. Timed faults, such as `power-loss`, use `every` instead.
         "one_in": NumberOrRange(1, OPEN), Follows("depends on the fault", "\"20..400\""), setting(RUNS);
-        /// The duration of the fault. Each fault says what takes so long.
+        /// The duration of the fault. Each fault's description says what this time covers.
         "lasts": Duration, Means("depends on the fault"), setting(RUNS);
         /// The hosts to which the fault may happen. `ghost-lands` ignores this key.
         "hosts": List("labels of hosts"), Means("all hosts"), setting(RUNS).needs(Need::ChoiceOfHost);
-        /// For `late-write`: when the write lands. The last two words need `beyond = true`.
+        /// For `late-write`: when the write lands. The last two values need `beyond = true`.
         "lands": Word(&[
-            ("before-answer", "The host gets its answer when the write has landed."),
+            ("before-answer", "The write completes when it has landed."),
             ("after-error", "The write fails at some time before it lands, as on a soft NFS mount."),
             ("twice", "The write succeeds soon, and a copy lands after `lasts`, as after a retry on another path."),
         ]), Is("\"before-answer\""), fault(RUNS | BALLOTS);
@@ -419,7 +420,7 @@ pub static SECTIONS: &[Section] = sections! {
         /// Flipped bits, misdirected writes, outdated reads, rollbacks, split disks, edits, and writes that are torn
         /// inside 512 bytes.
         "damage": COUNT, Means("0, or no limit with `beyond = true`"), setting(RUNS);
-        /// Clients that close their connection and go on working.
+        /// Clients that close their connection and keep working.
         "hangups": COUNT, UNLIMITED, setting(RUNS);
     }
 
@@ -439,7 +440,7 @@ pub static SECTIONS: &[Section] = sections! {
             ("run", "An acquire has found that it may take the lease."),
             ("ballot", "A ballot begins."),
             ("chosen", "A ballot is decided."),
-            ("grant", "A client has got a lease."),
+            ("grant", "A client has acquired a lease."),
             ("release", "A client has released a lease."),
             ("killing", "A daemon begins to kill the users of a lockspace."),
             ("test", "wdmd has tested the daemon."),
@@ -450,7 +451,7 @@ pub static SECTIONS: &[Section] = sections! {
         ]), Means("the start of the run"), setting(RUNS);
         /// The host on which that moment must happen. Needs `after`.
         "of": HOST, Means("any host"), setting(RUNS);
-        /// Which of these moments is meant, counted from 1. Needs `after`.
+        /// Which occurrence of that moment to use, counted from 1. Needs `after`.
         "nth": Number(1, 1_000_000), Is("1"), setting(RUNS);
         /// How long the effect lasts, if the verb has an effect that can end.
         "lasts": Duration, Means("until another event ends it, unless the verb says otherwise"),
@@ -458,7 +459,7 @@ pub static SECTIONS: &[Section] = sections! {
         /// The procedure that this event is a part of, in a file with a `[[volume_group]]`. The simulator ignores the
         /// key. Emulated hosts run the procedure's commands once, at a host's first such event, in place of all its
         /// events that name the procedure.
-        "procedure": Text("name of a procedure"), Means("emulated hosts repeat the event itself"), DESCRIBES;
+        "procedure": Text("name of a procedure"), Means("emulated hosts reproduce the event itself"), DESCRIBES;
     }
 
     "vm" in ["vm"] {
@@ -466,7 +467,7 @@ pub static SECTIONS: &[Section] = sections! {
         "name": Name(47), Follows("`vm1`, `vm2` and so on", "\"vm1\""), DESCRIBES;
         /// The host on which the VM starts first.
         "on": HOST, FIRST_HOST, setting(RUNS | CLUSTER);
-        /// The storage that has the VM's disk.
+        /// The storage that holds the VM's disk.
         "storage": STORAGE, FIRST_STORAGE, setting(ALL);
         /// The resource that is the VM's lease.
         "lease": RESOURCE, Means("no lease"), setting(RUNS | MACHINES | POOL);
@@ -475,14 +476,14 @@ pub static SECTIONS: &[Section] = sections! {
         /// Of the VMs that are down, those with a higher priority start first. The others wait for them.
         "priority": Number(1, 100), Is("1"), setting(RUNS);
         /// How long after a loss the VM must run again, neither earlier nor later, as in `"120s..165s"`. A run that
-        /// misses this violates the rule I-UP. `"0s"` means that the VM must not be interrupted. For a VM with a
+        /// misses this violates the invariant I-UP. `"0s"` means that the VM must not be interrupted. For a VM with a
         /// lease, the time is not tested under the profile `without_leases`.
         "restart_within": DurationOrFormula, Means("any time"), expectation(RUNS).needs(Need::Leases);
         /// What happens to a VM that an I/O error has stopped. A VM with a lease always behaves as with `kill`.
         "resume": Word(&[
-            ("auto", "The VM goes on when its storage returns."),
+            ("auto", "The VM resumes when its storage returns."),
             ("leave", "The VM stays stopped."),
-            ("kill", "The VM goes on when its storage returns, but is ended if it was stopped for more than 8 times \
+            ("kill", "The VM resumes when its storage returns, but is killed if it was stopped for more than 8 times \
                 the io_timeout."),
         ]), Is("\"auto\""), setting(RUNS).needs(Need::NoLease);
     }
@@ -490,7 +491,7 @@ pub static SECTIONS: &[Section] = sections! {
         /// The name of the group. Its lockspace is `lvm_` and this name.
         "name": Name(format::Name::LENGTH - LOCKSPACE_PREFIX.len()), Follows("`vg0`, `vg1` and so on", "\"vg0\""),
             DESCRIBES;
-        /// The storage that has the group's locks and its metadata.
+        /// The storage that holds the group's locks and its metadata.
         "storage": STORAGE, FIRST_STORAGE, setting(RUNS | LVM);
         /// The choices of `vgchange --setlockargs`, with commas between them. `persist`: hosts fence each other by
         /// persistent reservations. `notimeout`: the locks of a failed host do not expire. `nowatchdog`, only with
@@ -520,7 +521,7 @@ pub static SECTIONS: &[Section] = sections! {
         "name": AREA_NAME, Follows("`lv0`, `lv1` and so on", "\"lv0\""), DESCRIBES;
         /// Its group.
         "group": GROUP, FIRST_GROUP, setting(RUNS | LVM);
-        /// The storage that has its data.
+        /// The storage that holds its data.
         "storage": STORAGE, Follows("that of its group", "\"SD1\""), setting(RUNS | LVM);
         /// The host that activates the volume first. A host writes to each active volume every few seconds.
         "on": HOST, Means("only events and random commands activate it"), setting(RUNS | LVM);
@@ -538,8 +539,8 @@ pub static SECTIONS: &[Section] = sections! {
         "vm_disk": Flag, NO, setting(RUNS | LVM);
         /// Whether the volume exists at the start. If not, `create-volume` creates it.
         "exists": Flag, Is("true"), setting(RUNS | LVM);
-        /// For how long no host may be able to use the volume, neither shorter nor longer, as in
-        /// `"takeover + lvchange"`. A run that misses this violates the rule I-ACTIVE.
+        /// The range in which the volume's downtime (when no host can use it) must lie, as in `"takeover + lvchange"`.
+        /// A run that misses this violates the invariant I-ACTIVE.
         "active_within": DurationOrFormula, Means("any time"), expectation(RUNS);
     }
     "manager" in ["manager"] {
@@ -549,7 +550,7 @@ pub static SECTIONS: &[Section] = sections! {
         "power_management": Word(&[
             ("none", "The manager cannot switch hosts off."),
             ("honest", "Power management switches the host off, and reports the truth."),
-            ("lies", "Power management reports that the host is off, but the host goes on running."),
+            ("lies", "Power management reports that the host is off, but the host keeps running."),
         ]), Is("\"none\""), setting(RUNS | CLUSTER);
         /// How long power management takes.
         "takes": Duration, Is("\"5s..30s\""), setting(RUNS);
@@ -557,11 +558,11 @@ pub static SECTIONS: &[Section] = sections! {
         "kdump": Flag, NO, setting(RUNS);
         /// A fencing policy: the manager does not switch off a host that still renews its host id.
         "skip_fencing_if_sd_active": Flag, NO, setting(RUNS);
-        /// A fencing policy: if at least this percentage of the hosts does not answer, the manager switches none off.
+        /// A fencing policy: if at least this percentage of the hosts does not respond, the manager switches none off.
         "hosts_with_broken_connectivity_threshold": Number(1, 100), Means("no such policy"), setting(RUNS);
         /// How long it takes until a poll of a silent host has failed.
         "poll_fails": Duration, Means("3 s if the host is off, and otherwise `vdsConnectionTimeout`"), setting(RUNS);
-        /// What the manager concludes if its order to start a VM gets no answer.
+        /// What the manager concludes if its order to start a VM gets no reply.
         "unanswered_start": Word(&[
             ("unknown", "The start may have succeeded."),
             ("failed", "The start has failed, and the manager tries the next host at once. oVirt 4.5.6 does this."),
@@ -572,7 +573,7 @@ pub static SECTIONS: &[Section] = sections! {
         "VdsRefreshRate": SETTING, Is("3"), setting(RUNS);
         /// The seconds until a poll of an unreachable host fails.
         "vdsConnectionTimeout": SETTING, Is("20"), setting(RUNS);
-        /// The seconds for which a host may fail to answer before it counts as silent. Each VM on the host adds half a
+        /// The seconds for which a host may fail to respond before it counts as silent. Each VM on the host adds half a
         /// second.
         "TimeoutToResetVdsInSeconds": SETTING, Is("60"), setting(RUNS);
         /// How many polls must also have failed before a host counts as silent.
@@ -590,7 +591,7 @@ pub static SECTIONS: &[Section] = sections! {
         "RetryToRunAutoStartVmLongIntervalInSeconds": SETTING, Is("1800"), setting(RUNS);
         /// The seconds for which a VM waits for VMs of higher priority.
         "MaxTimeAutoStartBlockedOnPriority": SETTING, Is("600"), setting(RUNS);
-        /// The seconds between two looks at such a waiting VM. `engine-config` does not print this setting.
+        /// The seconds between two checks of such a waiting VM. `engine-config` does not print this setting.
         "AutoStartVmsRunnerIntervalInSeconds": SETTING, Is("1"), setting(RUNS);
         /// The minutes for which a host may fail to read a storage that other hosts can read.
         "StorageDomainFailureTimeoutInMinutes": SETTING, Is("5"), setting(RUNS);
@@ -628,7 +629,7 @@ pub static SECTIONS: &[Section] = sections! {
         "duration": Duration, Is("\"300s..900s\""), setting(RUNS);
         /// Whether a recovery phase follows `duration`. In a file with a `[[vm]]` it must be `false`.
         "heal": Flag, Follows("`true`, or `false` with `[[vm]]`", "true"), setting(RUNS);
-        /// How soon in the recovery phase each lease must be granted again. Of a range, the upper end counts.
+        /// How soon in the recovery phase each lease must be granted again. For a range, the upper end applies.
         "bound": Duration, Means("computed from the timeouts, see below"), expectation(RUNS).needs(Need::Recovery);
     }
     "expect" in ["expect"] {
@@ -640,14 +641,14 @@ pub static SECTIONS: &[Section] = sections! {
         "hardened": RESULT, Is("\"holds\""), expectation(ALL).needs(Need::JudgedResult);
         /// The result under the profile `without_leases`. Only a file with a `[[vm]]` has this key.
         "without_leases": RESULT, Is("\"holds\""), expectation(ALL).needs(Need::JudgedResult);
-        /// The [harm](output.md#harm) that no run may do, as in `["kill", "reset", "downtime", "failed-write"]`.
-        /// A run that does violates I-UP. A VM that waits for its storage is down, so limit an outage with
+        /// The [harm](output.md#harm) that no run may cause, as in `["kill", "reset", "downtime", "failed-write"]`. A
+        /// run that does violates I-UP. A VM that waits for its storage is down, so limit an outage with
         /// `max_downtime`. A file with `[check]` has neither key.
         "never": List("kinds of harm"), Is("[]"), expectation(RUNS);
         /// The hosts on which a kill is allowed although `never` has `"kill"`, as for a host whose outage is too long to
         /// survive. `"reset"` still applies to them.
         "kills_allowed_on": List("labels of hosts"), Is("[]"), setting(RUNS);
-        /// For how long each VM, volume or lease may be down in one run, in all. A longer time violates I-UP.
+        /// The maximum total downtime of each VM, volume or lease in one run. Exceeding it violates I-UP.
         "max_downtime": Duration, Means("no limit"), expectation(RUNS);
         /// Whether the scenario may go beyond the fault model, that is, break an assumption on which leases rely.
         "beyond": Flag, NO, setting(ALL);
@@ -666,9 +667,9 @@ pub static SECTIONS: &[Section] = sections! {
             DESCRIBES;
     }
     "behaviours" in ["behaviours"] {
-        /// The safe behaviours that `sanlock_3_8_5` or `sanlock_5_1` gets, as in `["own_vote"]`.
+        /// The fixes to enable in `sanlock_3_8_5` or `sanlock_5_1`, as in `["own_vote"]`.
         "with": List("behaviours"), Is("[]"), setting(ALL & !CLUSTER).needs(Need::FittingProfile);
-        /// The safe behaviours that are taken away from `hardened`.
+        /// The fixes to disable in `hardened`.
         "without": List("behaviours"), Is("[]"), setting(ALL & !CLUSTER).needs(Need::FittingProfile);
     }
 
@@ -708,13 +709,13 @@ pub static SECTIONS: &[Section] = sections! {
             ("pool", "The pool manager, one `[[vm]]` with a lease, and 1 or 2 hosts."),
             ("lvm", "One `[[volume_group]]` with 1 or 2 volumes on 1 or 2 disks, and lvmlockd on 2 or 3 hosts."),
         ]), Required, setting(WORLDS);
-        /// How many states are searched at most. With this key, `[expect]` may say `"holds within the bound"`.
+        /// The maximum number of states to search. With this key, `[expect]` may say `"holds within the bound"`.
         "states": Number(1, 1_000_000_000_000), Means("all states"), setting(WORLDS);
         /// How many states the complete world has under each profile, as in `{ hardened = 1_000 }`.
         "unique": Map("numbers by profile"), Is("{}"), expectation(WORLDS);
         /// Whether the search takes so long that the gate searches at most its first states, unless you name it.
         "long": Flag, NO, setting(WORLDS);
-        /// Whether the simulator must be able to repeat the path to a violation.
+        /// Whether the simulator must be able to reproduce a counterexample.
         "followed": Flag, Is("true"), expectation(WORLDS);
         /// The [reductions](../internals/model-checker.md) that are switched off: `completion`, `partial_order`,
         /// `symmetry` or `memory`. A reduction makes the search smaller and changes no verdict.
@@ -722,23 +723,23 @@ pub static SECTIONS: &[Section] = sections! {
     }
     // With more than 8 acquires or faults, a state space would be too large to search.
     "check-ballots" in ["check"] {
-        /// How often each host may ask for the lease.
+        /// How often each host may request the lease.
         "acquires": NumberOrUnlimited(1, 8), Is("\"unlimited\""), setting(BALLOTS);
-        /// How many crashes there may be in all.
+        /// The maximum total number of crashes.
         "crashes": NumberOrUnlimited(0, 8), Is("0"), fault(BALLOTS);
-        /// How many writes may land late in all. Only one write at a time is late.
+        /// How many writes may land late in total. Only one write at a time is late.
         "late_writes": NumberOrUnlimited(0, 8), Is("0"), fault(BALLOTS);
         /// Whether a late write may damage its block, as `torn-inside` does and `torn` does not. Needs `late_writes`.
         "torn_blocks": Flag, NO, fault(BALLOTS);
-        /// How many I/Os may fail in all, whether or not they have taken effect. With a classic lease, a read may time
-        /// out instead.
+        /// How many I/Os may fail in total, whether or not they have taken effect. With a classic lease, a read may
+        /// time out instead.
         "errors": NumberOrUnlimited(0, 8), Is("0"), fault(BALLOTS);
-        /// Whether clients may also ask to share the lease.
+        /// Whether clients may also request the lease in shared mode.
         "shared": Flag, NO, setting(BALLOTS | CONTENDER);
         /// Whether clients may convert their holds. A conversion to exclusive counts under `acquires`.
         "conversions": Flag, NO, setting(BALLOTS | CONTENDER);
-        /// Whether a host may stop renewing while its client goes on, which counts as a crash. Needs `leases = "caw"`,
-        /// `timeout = false` and `watchdog = false`.
+        /// Whether a host may stop renewing while its client keeps running, which counts as a crash. Needs `leases =
+        /// "caw"`, `timeout = false` and `watchdog = false`.
         "silent_hosts": Flag, NO, fault(BALLOTS);
         /// Whether the search checks I-RESIDUE, too: the lease does not stay taken without a holder.
         "residue": Flag, NO, expectation(BALLOTS);
@@ -759,7 +760,8 @@ pub static SECTIONS: &[Section] = sections! {
     "check-timed" in ["check"] {
         /// How many seconds of a real cluster one tick stands for.
         "tick": Number(1, 60), Is("1"), setting(TIMED | CONTENDER);
-        /// Whether the I/O of joins and renewals may take any time, even longer than its timeout. That of a lease takes none.
+        /// Whether the I/O of joins and renewals may take any time, even longer than its timeout. Lease I/O is
+        /// instantaneous.
         "slow_io": Flag, Is("true"), fault(TIMED);
         /// Whether only the first host has faults. The other hosts never fail, and may take the lease over.
         "role": Flag, NO, setting(TIMED);
@@ -796,10 +798,10 @@ pub static SECTIONS: &[Section] = sections! {
         "failure_age": Number(2, 64), Is("8"), setting(TIMED | CONTENDER);
     }
     "check-lvm" in ["check"] {
-        /// How many faults there may be in all.
+        /// The maximum total number of faults.
         "faults": Number(0, 8), Is("1"), fault(LVM).needs(Need::FaultKinds);
-        /// Which faults there may be: `io-error`, `power-loss`, `cut`, `kill-lvmlockd`, `start-group` (on a host that
-        /// still has volumes active or the lockspace joined), or `forget-keys`, which needs `beyond = true`.
+        /// The possible faults: `io-error`, `power-loss`, `cut`, `kill-lvmlockd`, `start-group` (on a host that still
+        /// has volumes active or the lockspace joined), or `forget-keys`, which needs `beyond = true`.
         "fault_kinds": List("faults"), Is("[]"), fault(LVM);
         /// What hosts do at any time, apart from activating the volumes for which they stand by: `deactivate`,
         /// `change-group`, or `migrate-volume`, which moves the first volume from its host `on` to the next host.
@@ -810,7 +812,7 @@ pub static SECTIONS: &[Section] = sections! {
         "false_confirmations": Flag, NO, fault(CLUSTER | POOL);
         /// In `cluster`: whether the manager's database may be restored from an old copy.
         "old_database": Flag, NO, fault(CLUSTER);
-        /// In `cluster`: whether the VM may migrate, with the last answer of the migration being lost.
+        /// In `cluster`: whether the VM may migrate, and the migration's last reply be lost.
         "migrations": Flag, NO, fault(CLUSTER);
         /// In `pool`: when the VM may start.
         "starts": Word(&[

@@ -187,7 +187,7 @@ const VERBS: &[Verb] = verbs! {
         "kill-wdmd": Needed [] {}
         /// A part of the host stops running, for `lasts`.
         "stall": Needed [PART] {}
-        /// A stalled part of the host goes on.
+        /// A stalled part of the host resumes.
         "resume": Needed [PART] {}
         /// The host loses the path to its disks, for `lasts`. If cuts overlap, the path is lost until the last has ended.
         "cut": OrAll [] {
@@ -216,8 +216,7 @@ const VERBS: &[Verb] = verbs! {
         /// Every write of the host's sanlock fails, for `lasts`. Its reads work, and so does the I/O of VMs and volumes.
         /// To fail all I/O, use `cut` with `state = "failing"`.
         "writes-fail": Needed [] {}
-        /// The next matching I/O of the host has another outcome than usual. State either `outcome`, or both `effect`
-        /// and `answer`.
+        /// The next matching I/O of the host ends abnormally. State either `outcome`, or both `effect` and `answer`.
         "io": Needed [] {
             /// Whether a read or a write is meant.
             "io": Word(&[("read", ""), ("write", "")]), Required;
@@ -229,14 +228,14 @@ const VERBS: &[Verb] = verbs! {
                 ("block", "The blocks of a resource. For a read, the whole resource."),
                 ("index", "A resource index."),
             ]), Is("\"any\"");
-            /// How many matching I/Os are passed over first.
+            /// How many matching I/Os are skipped first.
             "skip": Number(0, 1_000_000), Is("0");
             /// The [I/O fault](#io-faults) that happens to the I/O.
             "outcome": Text("name of an I/O fault"), Means("`effect` and `answer` decide");
             /// How long after its issue the I/O takes effect.
             "effect": Duration, Means("required without `outcome`");
-            /// How long after its issue the I/O is answered. With `beyond = true`, a write that is answered before its
-            /// effect fails, and lands all the same. Otherwise the answer waits for the effect.
+            /// How long after its issue the I/O completes. With `beyond = true`, a write that completes before its
+            /// effect fails, and lands all the same. Otherwise the completion waits for the effect.
             "answer": Duration, Means("required without `outcome`");
             /// Whether such a write lands and succeeds at `answer`, and lands again at `effect`.
             "twice": Flag, NO;
@@ -247,7 +246,7 @@ const VERBS: &[Verb] = verbs! {
             /// How long after its issue the sectors from `cut` on are read.
             "tail": Duration, Means("required with `cut`");
         }
-        /// The host's clock gets another rate.
+        /// The host's clock changes its rate.
         "drift": Needed [] {
             /// How much faster than true time the clock runs, in parts per million. With `beyond = true` the limit is
             /// 500,000 in both directions.
@@ -264,7 +263,7 @@ const VERBS: &[Verb] = verbs! {
         "stop-clock": Needed [] {}
         /// leaselab remembers the content of the first disk.
         "snapshot": Needless [] {}
-        /// The first disk gets back the content of the last `snapshot`.
+        /// The first disk reverts to the content of the last `snapshot`.
         "rollback": Needless [] {}
         /// From now on, the host reads and writes its own copy of the first disk.
         "split": Needed [] {}
@@ -312,7 +311,7 @@ const VERBS: &[Verb] = verbs! {
         }
         /// The administrator asks whether a lockspace is joined.
         "inquire-lockspace": Needed [LOCKSPACE] {
-            /// Whether to wait until a join or a removal that is under way has ended.
+            /// Whether to wait until a pending join or removal has ended.
             "wait": Flag, NO;
         }
         /// The administrator tells the daemon what else uses a lockspace.
@@ -320,9 +319,9 @@ const VERBS: &[Verb] = verbs! {
             /// What the administrator declares.
             "setting": Word(&[
                 ("used", "Something other than a client uses the lockspace."),
-                ("unused", "Takes `used` back."),
+                ("unused", "Clears `used`."),
                 ("used-by-orphans", "Leases that exited clients have left behind count as users of the lockspace."),
-                ("unused-by-orphans", "Takes `used-by-orphans` back."),
+                ("unused-by-orphans", "Clears `used-by-orphans`."),
             ]), Required;
         }
         /// The administrator shuts the daemon down. It starts again `lasts` after its end.
@@ -340,7 +339,7 @@ const VERBS: &[Verb] = verbs! {
         /// The administrator installs sanlock 5.1.1. The host runs it from the next start of its daemon.
         "upgrade": Needed [] {}
         /// The administrator declares another host dead, which frees its leases at once. Without `beyond = true`, this
-        /// happens only if that host is off and none of its writes is under way, or if its access is revoked.
+        /// happens only if that host is off and none of its writes is in flight, or if its access is revoked.
         "mark-dead": Needed [LOCKSPACE] {
             /// The host that is marked dead.
             "dead": HOST, Required;
@@ -372,14 +371,14 @@ const VERBS: &[Verb] = verbs! {
             "generation": ANY, Is("0");
             /// Whether `generation = 0` means the present generation of the receiving host.
             "current": Flag, NO;
-            /// Whether the event replaces one that is still under way.
+            /// Whether the event replaces one that is still pending.
             "replace": Flag, NO;
             /// Whether the event goes to all hosts.
             "all": Flag, NO;
         }
-        /// The administrator uses a resource index. Needs an `[[index]]`.
-        /// Other events may ask for a lease that such an event creates before the first delete. These leases must get
-        /// the first areas of their index, in the order of the file. The recovery phase does not demand them.
+        /// The administrator uses a resource index. Needs an `[[index]]`. Other events may request a lease that such an
+        /// event creates before the first delete. These leases must get the first areas of their index, in the order of
+        /// the file. The recovery phase does not demand them.
         "index": Needed [] {
             /// Which `[[index]]` is meant, counted from 1.
             "index": Number(1, OPEN), Is("1");
@@ -400,13 +399,13 @@ const VERBS: &[Verb] = verbs! {
         "exit": Needed [PROCESS] {}
         /// The process is stopped, for `lasts`.
         "stop-process": Needed [PROCESS] {}
-        /// The stopped process goes on.
+        /// The stopped process resumes.
         "resume-process": Needed [PROCESS] {}
-        /// The process ends, and a child of it goes on using what it held.
+        /// The process ends, and a child of it keeps using what it held.
         "leave-child": Needed [PROCESS] {}
-        /// The process closes its connection to the daemon, and goes on using what it holds.
+        /// The process closes its connection to the daemon, and keeps using what it holds.
         "hang-up": Needed [PROCESS] {}
-        /// The process sends bytes that are no valid message, and goes on.
+        /// The process sends bytes that are not a valid message, and goes on.
         "garbage": Needed [PROCESS] {}
         /// The process acquires a lease.
         "acquire": Needed [PROCESS, RESOURCE] {}
@@ -482,7 +481,7 @@ const VERBS: &[Verb] = verbs! {
         "shut-down-vm": Needed [VM] {}
         /// A person stops the CPUs of the VM, for `lasts`.
         "suspend-vm": Needed [VM] {}
-        /// A suspended VM goes on from its memory.
+        /// A suspended VM resumes from its memory.
         "resume-vm": Needed [VM] {}
         /// The guest suspends itself for `lasts`, and keeps its lease.
         "sleep-vm": Needed [VM] {}
@@ -491,7 +490,7 @@ const VERBS: &[Verb] = verbs! {
         "migrate-vm": Needed [VM] {
             /// The host to which the VM moves.
             "to": HOST, Required;
-            /// Whether the last answer is lost, so that the old host takes the migration for failed.
+            /// Whether the last reply is lost, so that the old host treats the migration as failed.
             "answer_lost": Flag, NO;
             /// Whether the VM runs on the new host before all its memory has arrived.
             "post_copy": Flag, NO;
@@ -503,7 +502,7 @@ const VERBS: &[Verb] = verbs! {
         /// The manager's agent on the host falsely reports that no VM runs there.
         "report-down": Needed [] {}
         /// The manager's agent on the host crashes, and starts again after `lasts`. Without `lasts`, the manager starts
-        /// it again once it misses its answers.
+        /// it again once it stops responding.
         "kill-agent": Needed [] {}
         /// The host's kernel crashes and writes a dump. The host boots after `lasts`.
         "crash-kernel": Needed [] {}
@@ -564,7 +563,7 @@ const VERBS: &[Verb] = verbs! {
         "activate": Needed [VOLUME] {}
         /// `lvchange -asy`: the host activates the volume shared, or converts its lock to shared.
         "activate-shared": OrAll [VOLUME] {}
-        /// `lvchange -aey --lockopt force`: as `activate`, but lvmlockd repeats the fencing of the owner if that has
+        /// `lvchange -aey --lockopt force`: as `activate`, but lvmlockd retries the fencing of the owner if that has
         /// failed before. Needs LVM 2.03.42.
         "activate-by-force": Needed [VOLUME] {}
         /// `lvchange -aey --lockopt adopt`: as `activate`, but lvmlockd takes the lock over if it is an orphan. Needs

@@ -66,7 +66,12 @@ impl Areas {
         // The areas so far do not overlap, so only the last one that begins before `end` can reach into this one.
         let previous = self.0.range(..end).next_back();
         if let Some((_, (_, other))) = previous.filter(|(_, (other_end, _))| *other_end > offset) {
-            return Err(table.error(table.at(), "offset", "an area of its own", format!("the area of {other}")));
+            return Err(table.error(
+                table.at(),
+                "offset",
+                "an area that overlaps no other",
+                format!("the area of {other}"),
+            ));
         }
         self.0.insert(offset, (end, name.to_owned()));
         Ok(())
@@ -94,7 +99,7 @@ pub(super) fn read_lockspaces(
         let storage = read_storage_index(table, &storages)?.unwrap_or(0);
         let offset = read_offset(table, geometry.align(), &mut next)?;
         if !names.insert(name.clone()) {
-            return Err(table.error(table.at(), "name", "a name of its own", format!("{name:?} again")));
+            return Err(table.error(table.at(), "name", "a unique name", format!("{name:?} again")));
         }
         areas.add(table, &name, offset, geometry)?;
         extras.io_timeouts.set(index, table.number("io_timeout")?.map(|found| found.value as u8));
@@ -177,7 +182,7 @@ pub(super) fn read_resources(
         let offset = read_offset(table, geometry.align(), &mut next)?;
         let version = table.number_or_default("version")?;
         if !names.insert((lockspace, name.clone())) {
-            return Err(table.error(table.at(), "name", "a name of its own", format!("{name:?} again")));
+            return Err(table.error(table.at(), "name", "a unique name", format!("{name:?} again")));
         }
         areas.add(table, &name, offset, geometry)?;
         Ok(ResourcePlan { name, lockspace, offset, geometry, num_hosts, version })

@@ -22,7 +22,7 @@ impl Cast<'_> {
             return Ok(());
         }
         if !(self.beyond && is_answered_before_landing(command)) {
-            let expected = "a write with its answer before its effect, and beyond = true under [expect]";
+            let expected = "a write whose `answer` precedes its `effect`, and beyond = true under [expect]";
             return Err(table.error(table.at(), "twice", expected, "something else"));
         }
         let too_many =
@@ -97,7 +97,7 @@ fn read_split(table: &mut Reader<'_>, write: bool, cut: Option<u64>, tail: Optio
     };
     let head = table.durations("effect")?.map(|found| found.value);
     let answer = table.durations("answer")?.map(|found| found.value);
-    let expected = "a duration, for a cut needs effect, tail and answer";
+    let expected = "a duration, because a cut needs effect, tail and answer";
     let time = |key, time: Option<Range>| time.ok_or_else(|| table.error(table.at(), key, expected, "nothing"));
     Ok(IoOutcome::Split {
         cut,

@@ -66,7 +66,7 @@ fn read_expectation(
             table.table(key, |table| Ok((table.at(), read_witnesses(table)?, Accepted::read(table)?)))?;
         extras.accepted.set(profile as usize, Some(accepted));
         return match witnesses.is_empty() {
-            true => Err(table.error(at, key, "a rule with a seed that violates it: { I-EX = 17 }", "none")),
+            true => Err(table.error(at, key, "an invariant with a seed that violates it: { I-EX = 17 }", "none")),
             false => Ok(Expected::Violated(witnesses)),
         };
     }
@@ -77,7 +77,7 @@ fn read_expectation(
         Some(("violated", ids)) if ids.split(',').all(|id| Property::from_id(id.trim()).is_some()) => {
             // A simulation without a seed has to search for one. The remark says how to avoid that.
             if !has_check {
-                let advice = "a seed that shows it is found at once ({ I-EX = 17 }; `leaselab expect FILE` writes it)";
+                let advice = "a witness seed avoids the search ({ I-EX = 17 }; `leaselab expect FILE` writes one)";
                 table.remark_at(found.at, format!("{key}: {:?} is searched for; {advice}", found.value));
             }
             let property = ids.split(',').filter_map(|id| Property::from_id(id.trim()));
@@ -85,8 +85,8 @@ fn read_expectation(
         }
         _ => {
             let expected = match has_check {
-                true => "\"holds\" or a rule: \"violated I-EX\"",
-                false => "\"holds\" or rules, each with a seed that violates it: { I-EX = 17 }",
+                true => "\"holds\" or an invariant: \"violated I-EX\"",
+                false => "\"holds\" or invariants, each with a seed that violates it: { I-EX = 17 }",
             };
             Err(table.error(found.at, key, expected, format!("{:?}", found.value)))
         }

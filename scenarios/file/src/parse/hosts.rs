@@ -155,7 +155,7 @@ pub(super) fn read_hosts(
     // Without `[[host]]` tables, all hosts have the defaults.
     match count {
         Some(count) if !listed.is_empty() && count.value != listed.len() as u64 => {
-            let expected = format!("{}, for there are so many [[host]] tables", listed.len());
+            let expected = format!("{}, the number of [[host]] tables", listed.len());
             Err(reader.error(count.at, "[cluster] hosts", expected, count.value))
         }
         _ if !listed.is_empty() => Ok((listed, release)),
@@ -210,14 +210,14 @@ impl UsedIdentities {
     ) -> Read<()> {
         let label = &plan.label;
         if !self.labels.insert(label.clone()) {
-            return Err(host.error(host.at(), "label", "a label of its own", format!("{label:?} again")));
+            return Err(host.error(host.at(), "label", "a unique label", format!("{label:?} again")));
         }
         // Beyond the fault model, hosts may share host ids and names.
         if allowed.beyond {
             return Ok(());
         }
         let bad = |key: &str, found: String, twin: &str| {
-            let expected = "one of its own, or [expect] beyond = true";
+            let expected = "a unique value, or [expect] beyond = true";
             Err(host.error(host.at(), key, expected, format!("{found} (hosts {twin} and {label})")))
         };
         for (index, space) in lockspaces.iter().enumerate().filter(|_| !allowed.shared_host_ids) {
@@ -290,7 +290,7 @@ fn read_host_keys(
         (plan.watchdog, plan.join_watchdog) = (Some(found.value), true);
     }
     if !plan.join_watchdog && plan.profile.or(plan.release) == Some(ProfileName::Sanlock385) {
-        return Err(table.error(watchdog_at, "watchdog", "seconds, for 3.8.5 cannot join without it", "false"));
+        return Err(table.error(watchdog_at, "watchdog", "seconds, because 3.8.5 cannot join without it", "false"));
     }
     let devices = [
         ("exact", Device::Exact),

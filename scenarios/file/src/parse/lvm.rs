@@ -33,7 +33,7 @@ pub(super) fn read_groups(
         let usual = Located { value: format!("vg{index}"), at: table.at() };
         let name = table.name("name")?.unwrap_or(usual);
         if groups.iter().any(|group| group.name == name.value) {
-            return Err(table.error(name.at, "name", "a name of its own", format!("{:?} again", name.value)));
+            return Err(table.error(name.at, "name", "a unique name", format!("{:?} again", name.value)));
         }
         let at = table.position("lock_args").unwrap_or(table.at());
         let LockArgs { persist, timeout, has_watchdog, caw } = read_lock_args(table)?;
@@ -43,7 +43,7 @@ pub(super) fn read_groups(
         let takes = table.durations_or_default("kill_command_takes")?;
         let has_global_lock = table.flag_or("global_lock", index == 0)?;
         if let Some(other) = groups.iter().find(|group| has_global_lock && group.has_global_lock) {
-            let expected = format!("false, for {:?} has the global lock", other.name);
+            let expected = format!("false, because {:?} has the global lock", other.name);
             return Err(table.error(table.at(), "global_lock", expected, "true"));
         }
         let is_caw = caw == Some(true);
@@ -170,7 +170,7 @@ pub(super) fn read_volumes(
         let group = table.named("group", &group_names)?.map_or(0, |found| found.value as u8);
         let is_taken = volumes.iter().any(|other| (other.group, &other.name) == (group, &name.value));
         if is_taken || OWN_LEASES.contains(&name.value.as_str()) {
-            return Err(table.error(name.at, "name", "a name of its own", format!("{:?} again", name.value)));
+            return Err(table.error(name.at, "name", "a unique name", format!("{:?} again", name.value)));
         }
         let mut standby = Vec::new();
         for label in table.texts("standby")?.unwrap_or_default() {

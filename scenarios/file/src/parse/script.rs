@@ -111,8 +111,8 @@ impl Cast<'_> {
                 reader.remark(
                     event.line,
                     format!(
-                        "[[event]] {word}: no event starts the daemon again, unless its host boots: add lasts = \"30s\" if it \
-                         is to start after that time"
+                        "[[event]] {word}: no event restarts the daemon, unless its host boots: add lasts = \"30s\" \
+                         to restart it after 30 s"
                     ),
                 );
             }
@@ -191,7 +191,7 @@ impl Cast<'_> {
                 return Err(table.error(
                     table.at(),
                     "after",
-                    "the moment that of and nth refer to, such as \"grant\"",
+                    "the moment that `of` and `nth` refer to, such as \"grant\"",
                     "nothing",
                 ));
             }
@@ -218,11 +218,11 @@ impl Cast<'_> {
         }
         let groups = self.plans.lvm.groups.len();
         if let Some(process) = client_of(command).filter(|process| *process < groups) {
-            let expected = format!("{groups} or more, for lvmlockd has a number for each [[volume_group]]");
+            let expected = format!("{groups} or more, because lvmlockd has a number for each [[volume_group]]");
             return Err(table.error(verb_at, "process", expected, process));
         }
         if client_of(command).is_some_and(|process| process < self.vms.len()) {
-            let expected = format!("process = {} or more, for each [[vm]] has a number", self.vms.len());
+            let expected = format!("process = {} or more, because each [[vm]] has a number", self.vms.len());
             return Err(table.error(verb_at, "do", expected, format!("{word:?} for a VM")));
         }
         // The pool manager and the storage job have the two numbers after the machines.
@@ -231,7 +231,7 @@ impl Cast<'_> {
             return Err(table.error(
                 verb_at,
                 "process",
-                format!("{first} or more, for [pool] has two numbers"),
+                format!("{first} or more, because [pool] has two numbers"),
                 process,
             ));
         }

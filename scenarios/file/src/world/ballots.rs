@@ -18,7 +18,7 @@ pub(crate) fn read(table: &mut Reader<'_>, beyond: bool) -> Read<BallotPlan> {
     let (late_writes, errors) = (count("late_writes")?, count("errors")?);
     let torn_blocks = table.flag("torn_blocks")?;
     if torn_blocks && late_writes == Some(0) {
-        return Err(table.error(table.at(), "torn_blocks", "late_writes, for only these land torn", "none"));
+        return Err(table.error(table.at(), "torn_blocks", "late_writes, because only late writes tear", "none"));
     }
     let names = BrokenDisk::ALL.map(|broken| (broken.name(), broken));
     let broken = table.word("broken", &names)?.map(|found| found.value);
@@ -95,7 +95,10 @@ pub(crate) fn line(plan: &BallotPlan) -> String {
     let acquires = match plan.acquires {
         None => "acquires without limit".to_owned(),
         Some(number) => {
-            format!("each host asks {}", if number == 1 { "once".into() } else { format!("{number} times") })
+            format!(
+                "each host requests the lease {}",
+                if number == 1 { "once".into() } else { format!("{number} times") }
+            )
         }
     };
     let late = match plan.late_writes {
@@ -113,7 +116,7 @@ pub(crate) fn line(plan: &BallotPlan) -> String {
     let broken = match plan.broken {
         None => "",
         Some(BrokenDisk::LosesWrites) => "; the disk loses writes that completed",
-        Some(BrokenDisk::GhostsForEver) => "; late writes of a life before land during the next, too",
+        Some(BrokenDisk::GhostsForEver) => "; writes from before a crash also land after the reboot",
         Some(BrokenDisk::ErasedBlocks) => "; somebody erases blocks",
         Some(BrokenDisk::Initialised) => "; somebody initialises the resource, the leader first",
     };
@@ -135,11 +138,11 @@ pub(super) fn sentences(plan: BallotPlan, of_io: IoFaults, hosts: &str, is_compa
         Some(times) => format!("up to {times} times each"),
     };
     let method = if is_compare_and_write {
-        "The disk decides who gets it, by the SCSI command compare-and-write."
+        "The SCSI command compare-and-write decides its owner."
     } else {
-        "They choose its owner by Disk Paxos."
+        "Disk Paxos elects its owner."
     };
-    with_faults(format!("Here, {hosts} ask for one lease, {how_often}. {method}"), &ballot_faults(plan, of_io))
+    with_faults(format!("In this world, {hosts} request one lease, {how_often}. {method}"), &ballot_faults(plan, of_io))
 }
 
 /// Names the faults of a world of ballots as items of a list, with how often they may happen.
@@ -159,11 +162,11 @@ fn ballot_faults(plan: BallotPlan, of_io: IoFaults) -> Vec<String> {
             .join(", or ")
     };
     let all = [
-        limited(plan.crashes, "a host crashes and comes back"),
+        limited(plan.crashes, "a host crashes and rejoins"),
         limited(plan.late_writes, &either(IoBudget::LateWrites)),
         limited(plan.errors, &either(IoBudget::Errors)),
         of_io.contains(IoFault::SplitRead).then(|| IoFault::SplitRead.words().to_owned()),
-        plan.silent_hosts.then(|| "sanlock stops while its program goes on".to_owned()),
+        plan.silent_hosts.then(|| "sanlock stops while its program keeps running".to_owned()),
         plan.broken.map(|broken| broken_disk_words(broken).to_owned()),
     ];
     all.into_iter().flatten().collect()
@@ -171,8 +174,8 @@ fn ballot_faults(plan: BallotPlan, of_io: IoFaults) -> Vec<String> {
 
 fn broken_disk_words(broken: BrokenDisk) -> &'static str {
     match broken {
-        BrokenDisk::LosesWrites => "the disk loses a write that it has confirmed",
-        BrokenDisk::GhostsForEver => "a write of a crashed host reaches the disk after its reboot",
+        BrokenDisk::LosesWrites => "the disk loses a write that it has acknowledged",
+        BrokenDisk::GhostsForEver => "a crashed host's write lands after its reboot",
         BrokenDisk::ErasedBlocks => "another program erases a vote on the disk",
         BrokenDisk::Initialised => "an administrator formats the lease while it is in use",
     }
@@ -183,8 +186,8 @@ pub(crate) fn left_out(plan: &BallotPlan, faults: IoFaults, setup: &Setup) -> Ve
     let mut all = those_that_apply(&[
         (true, "clocks, renewals and watchdogs (each host is told who is alive)"),
         (plan.crashes == Some(0), "crashes"),
-        (plan.crashes != Some(0) && has_strays, "an answered write that lands after a crash of its host"),
-        (!plan.shared, "leases that hosts share on purpose"),
+        (plan.crashes != Some(0) && has_strays, "a write that lands after its completion and its host's crash"),
+        (!plan.shared, "shared leases"),
         (setup.hosts.len() == 2, "a third host"),
         (true, "a second program on a host"),
     ]);

@@ -29,7 +29,7 @@ const FAULTS: Switches<ClusterPlan> = Switches(&[
         key: "migrations",
         field: |plan| &mut plan.migrations,
         faults: &[Fault::MigrateVm],
-        present: "the last answer of a migration is lost",
+        present: "the last reply of a migration is lost",
         absent: "",
     },
 ]);
@@ -51,7 +51,7 @@ pub(super) fn add(fault: Fault, plan: &mut ClusterPlan) -> Counterpart {
 pub(super) fn faults(plan: ClusterPlan) -> Vec<&'static str> {
     let of_manager = those_that_apply(&[
         (plan.power_management == PowerManagement::Lies, "power management reports that a running host is off"),
-        (plan.unanswered_start == Unanswered::Failed, "oVirt takes an unanswered start of the VM for failed"),
+        (plan.unanswered_start == Unanswered::Failed, "oVirt treats a VM start without a reply as failed"),
     ]);
     [FAULTS.present(plan), of_manager].concat()
 }
@@ -61,7 +61,7 @@ pub(crate) fn line(plan: ClusterPlan) -> String {
         (true, "hosts, links and paths fail at any moment, and come back"),
         (plan.power_management == PowerManagement::None, "no power management"),
         (plan.power_management == PowerManagement::Honest, "power management switches silent hosts off"),
-        (plan.unanswered_start == Unanswered::Unknown, "a start without an answer may have succeeded"),
+        (plan.unanswered_start == Unanswered::Unknown, "a start without a reply may have succeeded"),
     ]);
     [always, faults(plan)].concat().join("; ")
 }

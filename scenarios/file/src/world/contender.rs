@@ -18,7 +18,7 @@ const SWITCHES: Switches<ContenderPlan> = Switches(&[
         field: |plan| &mut plan.shared,
         faults: &[],
         present: "both may share the lease",
-        absent: "leases that hosts share on purpose",
+        absent: "shared leases",
     },
     Switch {
         key: "conversions",
@@ -32,7 +32,7 @@ const SWITCHES: Switches<ContenderPlan> = Switches(&[
         field: |plan| &mut plan.rejoins,
         faults: &[Fault::PowerLoss, Fault::Leave],
         present: "the owner may once leave or reboot, and join again",
-        absent: "an owner that leaves the cluster and joins it again",
+        absent: "an owner that leaves the cluster and rejoins",
     },
 ]);
 
@@ -45,7 +45,7 @@ pub(crate) fn read(table: &mut Reader<'_>) -> Read<ContenderPlan> {
         return Err(table.error(
             table.at(),
             "conversions",
-            "shared = true, for only a sharer converts",
+            "shared = true, because only a sharer converts",
             "no such line",
         ));
     }
@@ -102,10 +102,10 @@ pub(super) fn lines(plan: ContenderPlan, setup: &Setup) -> [String; 2] {
 pub(crate) fn left_out(plan: ContenderPlan, setup: &Setup) -> Vec<&'static str> {
     let others = those_that_apply(&[
         (true, "faults of the owner (it always stops using the lease in time)"),
-        (true, "slow writes, and a slow vote on who gets the lease"),
+        (true, "slow writes and slow ballots"),
         (plan.slow_reads == SlowReads::Looks, "slow reads while a host joins the cluster or renews its leases"),
-        (plan.slow_reads == SlowReads::Scans, "slow reads of the owner's last renewal while a host asks for the lease"),
-        (have_equal_timeouts(setup), "hosts that differ in sanlock's setting io_timeout"),
+        (plan.slow_reads == SlowReads::Scans, "slow reads of the owner's last renewal while a host requests the lease"),
+        (have_equal_timeouts(setup), "hosts with different io_timeouts"),
         (true, "hosts that an administrator marks as dead"),
         (true, "clocks that drift"),
         (true, "a third host"),

@@ -10,7 +10,7 @@ use lease_core::api::Mode;
 use model::checker::plan::{LvmPlan, Plan};
 use model::setup::Host;
 
-pub(super) const LEFT_OUT: [&str; 3] = ["bugs of sanlock (leases never fail here)", "timing", "delayed writes"];
+pub(super) const LEFT_OUT: [&str; 3] = ["sanlock bugs (leases never fail here)", "timing", "delayed writes"];
 
 // The keys of both tables are words of a list.
 pub(super) const FAULTS: Switches<LvmPlan> = Switches(&[

@@ -6,7 +6,7 @@ use crate::faults::Fault;
 use crate::reader::Reader;
 use model::checker::plan::{PoolPlan, Starts};
 
-pub(super) const LEFT_OUT: [&str; 2] = ["bugs of sanlock (leases never fail here)", "timing"];
+pub(super) const LEFT_OUT: [&str; 2] = ["sanlock bugs (leases never fail here)", "timing"];
 
 pub(super) const FAULTS: Switches<PoolPlan> = Switches(&[Switch {
     key: "false_confirmations",

@@ -40,14 +40,14 @@ const FAULTS: Switches<TimedPlan> = Switches(&[
         field: |plan| &mut plan.stalls,
         faults: &[Fault::DaemonStall, Fault::WdmdStall],
         present: "sanlock or its watchdog daemon hangs",
-        absent: "a sanlock that hangs",
+        absent: "sanlock hanging",
     },
     Switch {
         key: "daemon_kills",
         field: |plan| &mut plan.daemon_kills,
         faults: &[Fault::DaemonKill],
-        present: "sanlock is killed and started again",
-        absent: "a sanlock that is killed",
+        present: "sanlock is killed and restarted",
+        absent: "sanlock being killed",
     },
     Switch {
         key: "late_renewals",
@@ -67,7 +67,7 @@ const FAULTS: Switches<TimedPlan> = Switches(&[
         key: "late_for_ever",
         field: |plan| &mut plan.late_for_ever,
         faults: &[],
-        present: "a write of a crashed host reaches the disk at any later time",
+        present: "a crashed host's write lands at any later time",
         absent: "",
     },
 ]);
@@ -103,9 +103,9 @@ pub(crate) fn line(plan: TimedPlan) -> String {
 /// `of_kind` has what this one of the three kinds leaves out.
 pub(super) fn left_out(plan: TimedPlan, setup: &Setup, of_kind: &[&'static str]) -> Vec<&'static str> {
     let others = those_that_apply(&[
-        (plan.role, "faults of any host but the first"),
-        (setup.hosts.len() > 1 && have_equal_timeouts(setup), "hosts that differ in sanlock's setting io_timeout"),
-        (true, "a host that leaves the cluster and joins it again without restarting sanlock"),
+        (plan.role, "faults on any host but the first"),
+        (setup.hosts.len() > 1 && have_equal_timeouts(setup), "hosts with different io_timeouts"),
+        (true, "a host that leaves the cluster and rejoins without restarting sanlock"),
         (plan.lost_ticks == 0, "clocks that drift"),
     ]);
     [of_kind, &FAULTS.absent(plan), &others].concat()

@@ -43,7 +43,7 @@ pub fn follow<S: Space>(
     choices.lines = recorder.into_lines(Vec::new(), &holds);
     let (replayed, trace) = replay_and_record(&choices, case, sink);
     if replayed.verdict.holds() {
-        let why = "the simulator came to the end of the path and found nothing wrong".to_owned();
+        let why = "the simulator reached the end of the counterexample without a violation".to_owned();
         return Err(FollowError { step: path.actions.len(), why });
     }
     Ok((replayed, trace))

@@ -157,7 +157,7 @@ impl Program {
         std::thread::spawn(move || drop(error_sender.send((1, "standard error", SPARE.read(stderr)))));
         let mut printed = [Vec::new(), Vec::new()];
         for (index, stream, read) in receiver {
-            let endless = || self.misuse("answers that end", format_args!("too much text on {stream}"));
+            let endless = || self.misuse("replies that end", format_args!("too much text on {stream}"));
             match read.map_err(failed).and_then(|bytes| bytes.ok_or_else(endless)) {
                 Ok(bytes) => printed[index] = bytes,
                 Err(misuse) => {

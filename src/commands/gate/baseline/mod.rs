@@ -15,7 +15,7 @@ use super::review::finding::Finding;
 use super::review::{Review, ReviewOptions};
 use crate::harness::campaigns::{self, Seeds};
 use crate::harness::gate::checked::GateCheck;
-use crate::harness::gate::minimum::GateOptions;
+use crate::harness::gate::options::GateOptions;
 use crate::interrupt;
 use crate::invocation::Invocation;
 use crate::misuse::Misuse;

@@ -44,9 +44,9 @@ impl Comparison {
             count => format!("{} differ", grouped(count)),
         };
         let mut text = match self.count(|run| run.baseline.is_ok()) {
-            0 => "No run was compared with the program of --baseline.\n".to_owned(),
+            0 => "No run was compared with the baseline.\n".to_owned(),
             all => {
-                format!("This leaselab and that of --baseline both made {}{aimed}; {differing}.\n", counted(all, "run"))
+                format!("This leaselab and the baseline both made {}{aimed}; {differing}.\n", counted(all, "run"))
             }
         };
         if let accepted @ 1.. = self.findings.len() - self.open().len() {
@@ -71,7 +71,7 @@ impl Comparison {
             let count = counted(self.inherited.len() as u64, "problem");
             let _ = writeln!(
                 text,
-                "The runs aimed at changes found {count} that the baseline has, too. To see one:\n  {}",
+                "The runs aimed at changes found {count} that the baseline also shows. To see one:\n  {}",
                 again(&first.case(), invocation)
             );
         }
@@ -98,9 +98,8 @@ impl Comparison {
             text.extend(open[most..].iter().map(|group| format!("{}.\n  {}\n", shown(&group.headline), group.command)));
         }
         if !open.is_empty() {
-            text += "\nWhat to do. If all of this is intended, run the whole test again with\n\
-                     --accepted FILE --accept --reason TEXT, and commit that file. Otherwise, look for the cause in \
-                     your change.\n";
+            text += "\nWhat to do. If all of this is intended, rerun the whole gate with\n--accepted FILE --accept \
+                     --reason TEXT, and commit that file. Otherwise, look for the cause in your change.\n";
         }
         text
     }

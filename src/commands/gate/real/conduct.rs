@@ -106,8 +106,8 @@ impl Conduct {
             Some((own, other)) if own.text == other.text && own.at < other.at => "comes earlier than the baseline's",
             Some((own, other)) if own.text == other.text => "comes later than the baseline's",
             Some((own, other)) if own.at == other.at => "differs from the baseline's",
-            _ if own == Some(first) => "happens that the baseline does not have then",
-            _ => "of the baseline does not happen then",
+            _ if own == Some(first) => "happens that the baseline lacks at that point",
+            _ => "of the baseline does not happen at that point",
         };
         let words = |deed: Option<&Deed>| {
             deed.map_or("does nothing more".to_owned(), |deed| format!("at {} s, {}", deed.at, deed.text))

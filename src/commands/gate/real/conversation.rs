@@ -37,9 +37,9 @@ impl RealGate {
                 (Standing::Broken, super::CRASH.to_owned(), [crash.clone()].into_iter().chain(crash_report).collect())
             }
             (None, Some(wrong)) => {
-                (Standing::Wrong, format!("{} is not as with {reference}", wrong.subject()), wrong.meaning())
+                (Standing::Wrong, format!("{} does not match {reference}", wrong.subject()), wrong.meaning())
             }
-            (None, None) => (Standing::Passed, format!("All answers are as with {reference}"), Vec::new()),
+            (None, None) => (Standing::Passed, format!("All replies match those of {reference}"), Vec::new()),
         };
         details.push(format!("The conversation is \"{}\". {CAST}", conversation.title));
         let mut transcript = exchanges.iter().map(Exchange::text).collect::<Vec<_>>();

@@ -77,7 +77,7 @@ impl RealGate {
         } else if let Some(others) = others.filter(|others| **others != report.transcript) {
             let equal = others.iter().zip(&report.transcript).take_while(|(one, other)| one == other).count();
             finding.standing = Standing::Review;
-            "A step of a drill is not as with the baseline".clone_into(&mut finding.headline);
+            "A step of a drill differs from the baseline".clone_into(&mut finding.headline);
             finding.details = vec![match others.get(equal) {
                 Some(line) => format!("In place of the last line, the baseline has: {}", line.trim()),
                 None => "The baseline's drill ends before the last line.".to_owned(),

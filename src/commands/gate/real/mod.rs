@@ -15,7 +15,7 @@ use super::review::finding::{Finding, Standing};
 use super::review::{Review, ReviewOptions};
 use crate::harness::budget::Budget;
 use crate::harness::canary;
-use crate::harness::gate::minimum::GateOptions;
+use crate::harness::gate::options::GateOptions;
 use crate::harness::gate::variation::VariedScenarios;
 use crate::interrupt::{self, Interrupts};
 use crate::invocation::Invocation;

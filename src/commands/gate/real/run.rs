@@ -100,7 +100,7 @@ impl RealGate {
         let unrepeatable = again.filter(|again| again.run.outcome.digest != own.run.outcome.digest).map(|again| {
             let first = again.conduct.lines().into_iter().zip(own.conduct.lines()).find(|(one, other)| one != other);
             let place = first.map_or(String::new(), |(one, other)| format!(": \"{one}\" instead of \"{other}\""));
-            format!("seed {seed} did not go the same way when it was run again{place}")
+            format!("seed {seed} diverged when it was rerun{place}")
         });
 
         // Ask the reference. A baseline that lacks a setting of the scenario leaves that to the engine.
@@ -137,7 +137,8 @@ impl RealGate {
             command: self.command(&name, Some(scenario)),
             name,
             standing: Standing::Passed,
-            headline: if baseline.is_some() { "The run is as the baseline's" } else { "The run has ended" }.to_owned(),
+            headline: if baseline.is_some() { "The run matches the baseline's" } else { "The run has ended" }
+                .to_owned(),
             details: Vec::new(),
             transcript: own.conduct.lines(),
             aftermath: Vec::new(),

@@ -28,7 +28,7 @@ impl RealGate {
             let (runs, scenarios) = (counted(results.runs.len() as u64, "run"), counted(scenarios as u64, "scenario"));
             let _ = writeln!(text, "The test has passed. This sanlock made {runs} of {scenarios} on simulated hosts.");
             if known > 0 {
-                let _ = writeln!(text, "In {known} of the runs it showed a flaw that is already known.");
+                let _ = writeln!(text, "In {known} of the runs it showed a known bug.");
             }
         }
         if results.conversations > 0 {
@@ -44,10 +44,10 @@ impl RealGate {
         if let Some(first) = known.first() {
             let (count, reference) = (known.len(), self.reference());
             let name = &first.name;
-            let _ = writeln!(text, "In {count} of them it has known flaws of {reference}. --only {name} shows one.");
+            let _ = writeln!(text, "In {count} of them it shows known bugs of {reference}. --only {name} shows one.");
         }
         if self.baseline.is_some() && listed(&results.findings).is_empty() {
-            text += "No answer, write, kill or reset differs from the baseline's.\n";
+            text += "No reply, write, kill or reset differs from the baseline's.\n";
         }
         text
     }
@@ -68,7 +68,7 @@ impl RealGate {
         let (red, for_review) = open.iter().partition::<Vec<&Finding>, _>(|finding| finding.is_red());
         text += &grouped("These findings fail the test", &red, LISTED);
         text += &grouped(
-            "These differences do not fail the test, but look at them",
+            "These differences do not fail the test, but review them",
             &for_review,
             if is_verbose { usize::MAX } else { LISTED_FOR_REVIEW },
         );
@@ -82,8 +82,7 @@ impl RealGate {
         if self.baseline.is_none() && !red.is_empty() {
             let _ = writeln!(
                 text,
-                "leaselab knows only the flaws of {}. To judge one change,\n\
-                 name the build from before it after --baseline.",
+                "leaselab knows only the bugs of {}. To judge one change,\npass the preceding build as --baseline.",
                 self.reference()
             );
         }

@@ -14,9 +14,9 @@ use std::path::PathBuf;
 #[derive(Args, Debug)]
 #[command(group(ArgGroup::new("compared").args(["sanlock", "baseline"]).multiple(true)))]
 pub(super) struct ReviewOptions {
-    /// The leaselab program before your change. The gate fails if a run differs from that program's, until you accept
-    /// the difference. With --sanlock: the sanlock program before your change. The gate excuses what that program also
-    /// does, and lists the runs that differ
+    /// The leaselab binary from before your change. The gate fails if a run differs from the baseline's, until you
+    /// accept the difference. With --sanlock: the sanlock binary from before your change. The gate then exempts
+    /// failures that the baseline shares, and lists the runs that differ
     #[arg(long, value_name = "PATH")]
     pub(super) baseline: Option<PathBuf>,
     /// Fail if a run differs from the baseline's, unless that is accepted. Without --sanlock, this always applies
@@ -25,17 +25,17 @@ pub(super) struct ReviewOptions {
     /// The file with the differences that you have reviewed and accepted
     #[arg(long, value_name = "FILE", requires = "compared")]
     accepted: Option<PathBuf>,
-    /// Accept all differences of this gate, and write them to the file of --accepted. Violations and crashes stay red
+    /// Accept all differences of this gate, and write them to the --accepted file. Violations and crashes stay red
     #[arg(long, requires = "accepted")]
     accept: bool,
     /// Why the newly accepted differences are intended. Without --sanlock, --accept needs it
     #[arg(long, value_name = "TEXT", requires = "accept")]
     reason: Option<String>,
-    /// With --sanlock or --baseline: make only this check, and print all its steps. NAME is from the command of a
-    /// finding, or SCENARIO:SEED
+    /// With --sanlock or --baseline: run only this check, and print all its steps. NAME is SCENARIO:SEED, or the name
+    /// in a finding's command
     #[arg(long, value_name = "NAME", requires = "compared", conflicts_with = "budget")]
     pub(super) only: Vec<String>,
-    /// The folder that keeps the results of the baseline; by default leaselab in `$XDG_CACHE_HOME` or in ~/.cache
+    /// The directory that caches the baseline's results; by default leaselab in `$XDG_CACHE_HOME` or in ~/.cache
     #[arg(long, value_name = "DIR", requires = "baseline")]
     pub(super) cache: Option<PathBuf>,
 }
@@ -76,7 +76,7 @@ impl Review {
             .map(|text| text.split_whitespace().skip_while(|word| *word == "#").collect::<Vec<_>>().join(" "));
         let reason = reason.filter(|text| !text.is_empty());
         if given.accept && needs_reason && reason.is_none() {
-            return Err(Misuse::new("--accept: expected --reason with why the differences are intended, found none"));
+            return Err(Misuse::new("--accept: expected --reason to say why the differences are intended, found none"));
         }
         let accepted = given.accepted.as_deref().map(|path| Accepted::read(path, given.accept, needs_reason));
         Ok(Review { accepted: accepted.transpose()?, accepts_all: given.accept, reason, is_strict })

@@ -77,6 +77,10 @@ impl Searches<'_> {
         let (options, supervisor) = (self.options, self.supervisor);
         let go_on = || !options.is_over(supervisor);
         let search = SplitBrainSearch::new(profile, 1, &go_on);
+        let recorded = self.acceptance.bugs();
+        if self.acceptance.lists_causes() && recorded.is_empty() {
+            return related(found, Relation::Other);
+        }
         let left_out = self.derived.coverage(&self.shapes).map_err(|what| self.file.misuse(&what))?.not_searched;
         // Only a release has bugs to tell apart. Otherwise the file must not owe its split brain to what no world has.
         if !profile.is_sanlock() || world.shape == WorldShape::Cluster {
@@ -87,7 +91,6 @@ impl Searches<'_> {
             let is_own = world.is_within_file && (left_out.is_empty() || is_drawn());
             return related(found, if is_own { Relation::Own } else { Relation::Other });
         }
-        let recorded = self.acceptance.bugs();
         if !recorded.is_empty() {
             known.of_witness.get_or_init(|| Some(recorded.clone()));
             return self.compared_with(&recorded, world, found);
@@ -156,7 +159,7 @@ impl Searches<'_> {
             return related(found, Relation::Own);
         }
         // A file with a record accepts no other cause. And the second counterexample may need no bug at all.
-        if !self.acceptance.bugs().is_empty()
+        if self.acceptance.lists_causes()
             || !causes.is_empty() && alone.0.trace().is_none_or(|trace| remains_with(trace, causes))
         {
             return related(found, Relation::Other);

@@ -24,7 +24,7 @@ impl Searches<'_> {
         let is_its_effect = |it: &Outcome| property == Property::Agreement || it.shape.kind() == outcome.shape.kind();
         Some(match outcome.row.cause {
             _ if PRECURSORS.contains(&property) && grave.any(is_its_effect) => return None,
-            Some(Relation::Other) if !self.acceptance.bugs().is_empty() => Ruling::Violated,
+            Some(Relation::Other) if self.acceptance.lists_causes() => Ruling::Violated,
             Some(Relation::Other) if grave.any(|it| it.row.cause.is_some_and(Relation::is_expected)) => return None,
             Some(Relation::Other) => Ruling::ExpectationOpen,
             _ if self.acceptance.names(property) => Ruling::ViolatedAsExpected,

@@ -148,8 +148,9 @@ impl Table<'_> {
         {
             missing.push("outputs of one moment, because these are more than a minute apart".to_owned());
         }
-        missing
-            .extend(self.unassigned.iter().map(|file| format!("the host of {file} (give one folder for each host)")));
+        missing.extend(
+            self.unassigned.iter().map(|file| format!("the host of {file} (give one directory for each host)")),
+        );
         Scope { compared, missing, ..Scope::default() }
     }
 }

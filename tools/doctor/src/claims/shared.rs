@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 /// What to do about a volume that only one host may use.
 const KEEP_ONE: &str = "collect the outputs again. If it is still active on more than one host, and no live \
-    migration is under way, keep the host on which it belongs. If another host uses it, switch it off without a \
+    migration is in progress, keep the host on which it belongs. If another host uses it, switch it off without a \
     shutdown, which would write to the volume. Then check the volume's data";
 
 /// An active volume of one group.

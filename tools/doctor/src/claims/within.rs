@@ -6,7 +6,7 @@ use crate::status::names;
 use inputs::claims::Witness::{Lvmlockd, Sanlock};
 
 const AGAIN: &str = "collect `lvmlockctl -i`, `sanlock client status -D` and `dmsetup table` of this host again, \
-    into one folder, while no LVM command runs. If it stays so, activate none of these volumes on another host";
+    into one directory, while no LVM command runs. If it stays so, activate none of these volumes on another host";
 
 pub(super) fn check(table: &Table<'_>, host: &Host<'_>) -> Vec<Finding> {
     let mut found = Vec::new();

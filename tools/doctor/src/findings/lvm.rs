@@ -29,8 +29,8 @@ pub(super) fn label(leader: &Leader) -> Option<String> {
 /// Returns the advice on how to repair a lock. `init` is the command of sanlock that does the same.
 pub(super) fn repair_advice(init: &str) -> String {
     format!(
-        "LVM 2.03.34 and newer write it anew if you repeat the failed command with `--lockopt repair`; with an \
-         older one: {init}. Before either, {UNUSED}"
+        "LVM 2.03.34 and newer write it anew if you rerun the failed command with `--lockopt repair`; with an older \
+         one: {init}. Before either, {UNUSED}"
     )
 }
 

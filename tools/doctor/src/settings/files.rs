@@ -83,13 +83,15 @@ impl Folder {
     /// with single files. Fails if `folder` cannot be read, or has the folders of several hosts.
     pub(super) fn find(folder: &Path) -> Result<Folder, NoSettings> {
         let refused = |found: &str| {
-            let expected = "expected the folder /etc of a host, a copy of it or an unpacked support archive";
+            let expected = "expected the directory /etc of a host, a copy of it or an unpacked support archive";
             NoSettings(format!("{}: {expected}, found {found}", name_of(folder)))
         };
         let entries = std::fs::read_dir(folder).map_err(|error| match error.kind() {
-            ErrorKind::NotFound => refused("no such folder"),
-            ErrorKind::NotADirectory => refused("a file: give the folder that it is in, and unpack an archive first"),
-            ErrorKind::PermissionDenied => refused("a folder that this user may not read"),
+            ErrorKind::NotFound => refused("no such directory"),
+            ErrorKind::NotADirectory => {
+                refused("a file: give the directory that it is in, and unpack an archive first")
+            }
+            ErrorKind::PermissionDenied => refused("a directory that this user may not read"),
             _ => refused(&error.to_string()),
         })?;
         if let Some(host) = Folder::of_host(folder) {

@@ -338,7 +338,7 @@ impl Configuration {
                 shown(other)
             );
             let place = main.as_ref().map_or_else(String::new, |file| name_of(&file.path));
-            let advice = "leaselab checked both folders. Keep the files in /etc/multipath/conf.d";
+            let advice = "leaselab checked both directories. Keep the files in /etc/multipath/conf.d";
             self.of_lines.push(Finding::note("config-dir", place, what).advise(advice));
             drop_ins.extend(more);
         }

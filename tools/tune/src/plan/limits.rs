@@ -121,8 +121,8 @@ fn rule_for_newcomers(Proof { joins_in_outage, failed_without_wait, .. }: &Proof
     let mut text = WAIT_AFTER_JOIN.to_owned();
     if *failed_without_wait > 0 {
         text += &format!(
-            " Without that wait, {failed_without_wait} of {joins_in_outage} simulated joins during the outage went \
-             wrong, and with it none."
+            " Without that wait, {failed_without_wait} of {joins_in_outage} simulated joins during the outage \
+             failed; with it, none did."
         );
     }
     text
@@ -152,7 +152,7 @@ fn limits_of_agents(statement: &Statement, seen: f64) -> Vec<Limit> {
     }
     if seen >= NEAR_BAD_HEALTH {
         limits.push(Limit::new(
-            "If the hosted engine does not answer for 300 s, ovirt-ha-agent may end that VM and boot it again.",
+            "If the hosted engine does not respond for 300 s, ovirt-ha-agent may stop that VM and boot it again.",
         ));
     }
     if statement.is_on_nfs() {

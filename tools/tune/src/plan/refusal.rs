@@ -12,8 +12,8 @@ type Refusal = (String, Vec<String>);
 /// Says what an io_timeout above `safe` does with sanlock 5.1.1, without a full stop.
 pub(super) fn newcomer_reason(safe: u32) -> String {
     format!(
-        "This sanlock has a flaw: with an io_timeout of {} or more, a host that has just joined the cluster can take \
-         the lease of a healthy host although nothing has failed, and both keep it",
+        "This sanlock has a known bug: with an io_timeout of {} or more, a host that has just joined the cluster can \
+         take the lease of a healthy host even without a fault, and both keep it",
         safe + 1
     )
 }
@@ -37,7 +37,7 @@ pub(super) fn newcomer(trial: &Trial, statement: &Statement, safe: u32, proof: &
             "Raise the watchdog timeout to {watchdog} s on all hosts, if their devices allow it. A host that joins \
              waits that long before it takes a lease. To test it, run tune with `--watchdog {watchdog}`."
         ),
-        "Use a sanlock without this flaw, such as 3.8.5 or 3.9.5. To test it, run tune with `--release 3.8.5`."
+        "Use a sanlock without this bug, such as 3.8.5 or 3.9.5. To test it, run tune with `--release 3.8.5`."
             .to_owned(),
     ];
     (why, remedies)
@@ -55,7 +55,7 @@ pub(super) fn too_long(answer: &Answer, statement: &Statement, safe: Option<u32>
 pub(super) fn failed(trial: &Trial, Failure { test, failed, runs, what }: &Failure) -> Refusal {
     let kind = match test {
         Test::Outage => "outages",
-        Test::HostLoss => "losses of a host",
+        Test::HostLoss => "host failures",
         Test::Join => "joins",
     };
     let settings = &trial.choices()[1];

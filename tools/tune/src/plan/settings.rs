@@ -86,7 +86,7 @@ pub(super) fn entries(statement: &Statement, trial: &Trial, necessary: &[Knob]) 
     }
     if statement.site.product == Product::Lvm {
         let edit = table::LVM_KILL_COMMAND.to(format_args!("{KILL_SCRIPT:?}"));
-        entries.push(Entry::new(edit, Reader::Lvm, true).only("So that a longer outage resets no host"));
+        entries.push(Entry::new(edit, Reader::Lvm, true).only("To avoid host resets in a longer outage"));
     }
     entries
 }

@@ -67,8 +67,8 @@ impl Change<'_> {
                 checks.extend(self.grace_check());
             }
         }
-        let text = "On every host, check that sanlock is as in the simulation. If not, run tune with your --release or \
-            --watchdog, or follow `leaselab doctor --etc /etc`.";
+        let text = "On every host, check that sanlock matches the simulation. If not, run tune with your --release \
+            or --watchdog, or follow `leaselab doctor --etc /etc`.";
         let mut steps = vec![Step::check(text, checks)];
         if self.statement.is_on_nfs() {
             let text = "Check that this lists each mount with leases or disks of VMs: the simulation had NFS 3. With NFS 4 \
@@ -121,13 +121,13 @@ impl Change<'_> {
         steps.extend(self.domains());
         steps.extend([
             Step::run(
-                "On the host that runs the hosted engine, end that VM. Repeat the last command until it shows that the \
-                 VM is down on all hosts.",
+                "On the host that runs the hosted engine, stop that VM. Repeat the last command until it shows that \
+                 the VM is down on all hosts.",
                 ["--set-maintenance --mode=global", "--vm-shutdown", "--vm-status"]
                     .map(|it| format!("hosted-engine {it}")),
             ),
             Step::run(
-                "On every host, also one without an agent, end oVirt's services.",
+                "On every host, with or without an agent, stop oVirt's services.",
                 ["systemctl stop ovirt-ha-agent ovirt-ha-broker vdsmd"],
             ),
             leave(),
@@ -137,8 +137,10 @@ impl Change<'_> {
         steps.push(Step::run("On every host, give vdsm its settings.", self.commands(Reader::Client)));
         if self.statement.is_on_nfs() {
             steps.push(Step::run(
-                format!("On every host with an agent, set the options of its mount. If they have `hard`, this removes it, and \
-                     vdsm's `soft` counts. {SOFT_RISK}"),
+                format!(
+                    "On every host with an agent, set the options of its mount. If they have `hard`, this \
+                     removes it, and vdsm's `soft` applies. {SOFT_RISK}"
+                ),
                 self.commands(Reader::Agent),
             ));
         }
@@ -231,7 +233,7 @@ impl Change<'_> {
             return Vec::new();
         }
         let boot_disk = BOOT_DISK_RETRY.to("queue");
-        let text = "On every host, give multipath its settings. They count for all its arrays.";
+        let text = "On every host, give multipath its settings. They apply to all its arrays.";
         vec![
             Step::by_hand(format!("{}, as `leaselab explain {}` says.", boot_disk.sentence(), boot_disk.name)),
             Step::run(text, self.commands(Reader::Multipath)).then("multipathd reconfigure"),
@@ -258,7 +260,7 @@ impl Change<'_> {
 
     fn doctor_in_effect(&self) -> Step {
         self.doctor(
-            "On every host, check that each lockspace fits its storage. Only what is newly wrong must stop you.",
+            "On every host, check that each lockspace fits its storage. Stop only if doctor finds a new problem.",
         )
     }
 

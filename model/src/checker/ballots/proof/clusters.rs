@@ -5,9 +5,9 @@ use super::board::HOSTS_MAX;
 use super::dice::Dice;
 use super::fixpoint::Views;
 use super::lives::Life;
-use super::local::Clock;
+use super::local::{Clock, Decision, decision};
 use super::machine::{FAILED, Step};
-use super::obligation::{Failure, catching};
+use super::obligation::{Failure, Obligation, catching};
 use super::observer::Observer;
 use super::transitions::Locals;
 use crate::checker::ballots::host::{BallotHost, Effects, FlightOp, NOON, Position, ResourceContext, Target};
@@ -26,6 +26,8 @@ struct Cluster<'a> {
     context: &'a ResourceContext,
     hosts: Vec<BallotHost>,
     leader: Arc<[u8]>,
+    /// Each owner that the leader on disk has named.
+    committed: Vec<Decision>,
     blocks: [HostBlock; HOSTS_MAX],
     /// What the read that each host awaits has seen so far.
     samples: [Samples; HOSTS_MAX],
@@ -46,7 +48,9 @@ pub(super) fn run(proof @ (locals, _): (&Locals, &Views), number: u64) -> Result
         catching(me, || {
             cluster.advance(me, &mut effects);
             let effects = std::mem::take(&mut effects);
-            let checked = observer.check(proof, &cluster.hosts, &cluster.blocks, (me, &effects), &|it| it.id(locals));
+            let checked = cluster.check_durability(me, &effects).and_then(|()| {
+                observer.check(proof, &cluster.hosts, &cluster.blocks, (me, &effects), &|it| it.id(locals))
+            });
             checked.map_err(|it| it.at(me, format!("takes step {step} of run {number} of the whole cluster")))
         })?;
     }
@@ -70,9 +74,24 @@ impl<'a> Cluster<'a> {
         }
         let (calm, slow) = (4 << dice.below(6), 1 << dice.below(6));
         (
-            Cluster { context, hosts, leader: leader.sector(), blocks, samples: Default::default(), dice, calm, slow },
+            Cluster {
+                context,
+                hosts,
+                leader: leader.sector(),
+                committed: Vec::new(),
+                blocks,
+                samples: Default::default(),
+                dice,
+                calm,
+                slow,
+            },
             effects,
         )
+    }
+
+    fn check_durability(&self, me: u8, effects: &Effects) -> Result<(), Obligation> {
+        let grant = effects.granted.map(|lver| (lver, self.context.id(me), self.hosts[usize::from(me)].generation));
+        Obligation::Durability.require(grant.is_none_or(|grant| self.committed.contains(&grant)))
     }
 
     fn advance(&mut self, me: u8, effects: &mut Effects) {
@@ -150,6 +169,11 @@ impl<'a> Cluster<'a> {
         let first = match &mut flight.op {
             FlightOp::Write(_, sector, landed @ false) => {
                 *landed = true;
+                if let Sector::Leader(leader) = &**sector
+                    && !leader.timestamp.is_free()
+                {
+                    self.committed.push(decision(leader));
+                }
                 return match **sector {
                     Sector::HostBlock(block) => self.blocks[usize::from(me)] = block,
                     _ => self.leader = sector.encode(),
@@ -183,5 +207,27 @@ impl<'a> Cluster<'a> {
             }
         }
         IoResult::Read(self.context.answer(first, matches!(target, Target::Area | Target::Blocks).then_some(&blocks)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Cluster, Obligation, STEPS_PER_RUN};
+    use crate::checker::ballots::proof::BallotProof;
+    use crate::setup::Setup;
+    use lease_core::profile::Profile;
+
+    #[test]
+    fn a_grant_is_durable_only_after_its_leader_has_landed() {
+        let proof = BallotProof::new(Setup::contenders(2, Profile::HARDENED).into()).unwrap();
+        let (mut cluster, mut effects) = Cluster::new(&proof.locals.context, 0);
+        assert!((0..100 * STEPS_PER_RUN).any(|_| {
+            cluster.advance(0, &mut effects);
+            effects.granted.is_some()
+        }));
+        assert_eq!(cluster.check_durability(0, &effects), Ok(()));
+        assert_eq!(cluster.check_durability(1, &effects), Err(Obligation::Durability));
+        cluster.committed.clear();
+        assert_eq!(cluster.check_durability(0, &effects), Err(Obligation::Durability));
     }
 }

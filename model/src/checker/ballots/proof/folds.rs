@@ -5,7 +5,7 @@
 
 use super::board::Owner;
 use super::dice::{Dice, WIDTHS};
-use super::machine::Blocks;
+use super::disk::Blocks;
 use super::obligation::{Failure, Obligation, catching};
 use super::sectors::proposal;
 use crate::checker::ballots::host::{NOON, ResourceContext};

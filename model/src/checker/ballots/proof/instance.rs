@@ -4,10 +4,11 @@
 //! out, and must take the same step.
 
 use super::board::{HOSTS_MAX, Owner};
-use super::bystanders::{Renewals, TASKS};
+use super::bystanders::TASKS;
 use super::dice::Dice;
 use super::lives::Life;
 use super::local::{BAD_RECORD, EARLIER, Frame, Inventory, Local, PRESENT, rank};
+use super::renewals::Renewals;
 use crate::checker::ballots::host::{NOON, Position, ResourceContext, Target};
 use crate::few::SortFew as _;
 use lease_core::Refusal;

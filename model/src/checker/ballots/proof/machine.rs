@@ -1,20 +1,15 @@
 //! Drives one real engine with true numbers. The search and the runs of whole clusters both take their steps here.
 
-use super::board::HOSTS_MAX;
-use super::bystanders::Renewals;
+use super::renewals::Renewals;
 use crate::checker::ballots::host::{
     BallotHost, Client, Effects, Flight, FlightOp, NOON, Position, REQUEST, ResourceContext, Target,
 };
 use crate::checker::ballots::step::EIO;
-use lease_core::api::{Input, IoResult, Mode, Place, ReadData, Slot, Task};
-use lease_core::format::{HostBlock, Leader, RequestRecord, Sector};
-use lease_core::numbers::{Generation, HostId, Lver, Span, Stamp, Time};
-use std::sync::Arc;
+use lease_core::api::{Input, IoResult, Mode, Place, Slot, Task};
+use lease_core::format::{HostBlock, Sector};
+use lease_core::numbers::{Generation, HostId, Span, Stamp, Time};
 
 pub(super) const FAILED: IoResult = IoResult::Failed(EIO);
-
-/// The sector of each host, by its index.
-pub(super) type Blocks = [Arc<[u8]>; HOSTS_MAX];
 
 /// An input of a host. The numbers are indices of its flights or wake-ups.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -95,10 +90,6 @@ impl ResourceContext {
         self.ids[usize::from(host)]
     }
 
-    pub(super) fn index_of(&self, id: HostId) -> Option<usize> {
-        self.ids.iter().position(|known| *known == id)
-    }
-
     /// Returns the indices of the hosts in the order of their blocks.
     pub(super) fn in_disk_order(&self) -> impl Iterator<Item = u8> {
         let after = move |id| (0..self.hosts()).filter(|host| self.id(*host) > id).min_by_key(|host| self.id(*host));
@@ -174,15 +165,7 @@ impl ResourceContext {
 
     /// Returns a host that has joined over a record with this stamp, and has renewed once.
     pub(super) fn running_host(&self, me: u8, generation: Generation, stamp: Stamp) -> BallotHost {
-        let engine = Some(self.joined_engine(me, generation, stamp));
-        let mut host = BallotHost {
-            generation,
-            engine,
-            client: Client::Idle,
-            acquires: None,
-            wakes: Vec::new(),
-            flights: Vec::new(),
-        };
+        let mut host = self.joined_over(me, generation, stamp);
         Renewals::over(&self.delta_lease(me, generation)).finish(self, &mut host, NOON);
         host
     }
@@ -198,64 +181,4 @@ impl ResourceContext {
         host.flights.push(Flight { slot, task, op: FlightOp::Read(target, Vec::new()), late: true });
         slot
     }
-
-    /// Returns the leader that a host writes for this owner. Without a `writer`, the owner frees it.
-    pub(super) fn leader(
-        &self,
-        lver: u64,
-        owner: (HostId, Generation),
-        writer: Option<(HostId, Generation)>,
-    ) -> Leader {
-        let ((owner_id, owner_generation), (write_id, write_generation)) = (owner, writer.unwrap_or(owner));
-        let write_timestamp = NOON.second().stamp();
-        let timestamp = if writer.is_some() { write_timestamp } else { Stamp::FREE };
-        Leader {
-            lver: Lver(lver),
-            owner_id,
-            owner_generation,
-            timestamp,
-            write_id,
-            write_generation,
-            write_timestamp,
-            ..self.fresh_leader()
-        }
-    }
-
-    /// Returns what the disk answers to a read of one record, or of the area that begins with it.
-    pub(super) fn answer(&self, first: Arc<[u8]>, blocks: Option<&Blocks>) -> ReadData {
-        let (geometry, unit) = (self.geometry(), self.setup.disks[usize::from(self.place().disk.0)].sector_size);
-        let length = if blocks.is_some() { geometry.align() } else { geometry.sector().into() };
-        let (mut runs, mut end) = (Vec::with_capacity(2 * HOSTS_MAX + 4), 0);
-        let mut add = |offset: u64, sector: Option<Arc<[u8]>>| {
-            let at = offset as u32 / unit;
-            runs.extend((at > end).then(|| (at - end, Arc::default())));
-            runs.extend(sector.map(|sector| (1, sector)));
-            end = at + 1;
-        };
-        add(0, Some(first));
-        if let Some(blocks) = blocks {
-            add(geometry.request_offset(), Some(RequestRecord::FRESH.sector()));
-            for host in self.in_disk_order().filter(|host| !blocks[usize::from(*host)].is_empty()) {
-                add(geometry.block_offset(self.id(host)), Some(blocks[usize::from(host)].clone()));
-            }
-        }
-        add(length, None);
-        runs.dedup_by(|(count, sector), (sum, before)| {
-            *sum += if sector == before { *count } else { 0 };
-            sector == before
-        });
-        ReadData { unit, runs }
-    }
-}
-
-/// Replaces the piece of a read at this byte offset.
-pub(super) fn overwrite(data: &mut ReadData, offset: u64, bytes: Arc<[u8]>) {
-    let (mut run, mut before) = (0, offset as u32 / data.unit);
-    while before >= data.runs[run].0 {
-        before -= data.runs[run].0;
-        run += 1;
-    }
-    let (count, old) = data.runs[run].clone();
-    let parts = [(before, old.clone()), (1, bytes), (count - before - 1, old)];
-    data.runs.splice(run..=run, parts.into_iter().filter(|(count, _)| *count > 0));
 }

@@ -19,6 +19,7 @@ mod board;
 mod bystanders;
 mod clusters;
 mod dice;
+mod disk;
 mod fixpoint;
 mod folds;
 mod guarantees;
@@ -29,6 +30,7 @@ mod machine;
 mod obligation;
 mod observer;
 mod reads;
+mod renewals;
 mod sectors;
 #[cfg(test)]
 mod tests;
@@ -77,13 +79,13 @@ const EXPECTED: [&str; 15] = [
 #[non_exhaustive]
 #[expect(missing_docs, reason = "the messages say it")]
 pub enum Unsupported {
-    #[error("it covers one lease, and the file has {0}")]
+    #[error("it covers one lease, but the file has {0}")]
     Leases(usize),
-    #[error("it covers 2 to {HOSTS_MAX} hosts, and the file has {0}")]
+    #[error("it covers 2 to {HOSTS_MAX} hosts, but the file has {0}")]
     Hosts(usize),
     #[error("it needs each host to have its own host id in the lease's lockspace, within the lease's num_hosts")]
     HostIds,
-    #[error("it covers only classic leases, and this one uses compare-and-write")]
+    #[error("it covers only classic leases, but this one uses compare-and-write")]
     CompareAndWrite,
     #[error("it needs the lease to have the same disk, sector size and alignment as its lockspace")]
     Geometry,

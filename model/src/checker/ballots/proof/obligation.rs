@@ -28,20 +28,20 @@ obligations! {
     Exclusion = "exclusion", "a holder is the chosen owner of the highest version, and has not given it up (I-EX)";
     Agreement = "agreement", "once an owner is chosen, all higher votes name it, and it is granted only once (I-AGREE)";
     Durability = "durability", "a grant follows the write or read of a leader that names the holder (I-DUR)";
-    Succession = "succession", "a version begins only when the owner of the one before has given it up";
+    Succession = "succession", "a version begins only when the previous version's owner has given it up";
     BlocksGrow = "blocks-grow", "a block never falls back to an earlier version, ballot or vote, and a vote keeps RELEASED";
     PromiseFirst = "promise-first", "a host reads the blocks only when its own writes to them have landed or failed";
     VoteOrigin = "vote-origin", "a vote follows a read without a higher ballot, and copies the highest vote or names its own host";
     LeaderOrigin = "leader-origin", "a leader names an owner that a ballot has chosen";
     OwnNumbers = "own-numbers", "a host keeps only its own ballot numbers, invents no version, and rejoins under the next generation";
     WellFormed = "well-formed", "a host awaits one I/O at a time, reads all blocks, and writes only a well-formed leader or its own block";
-    OtherInputs = "other-inputs", "a request that does not fit the state of the lease is refused, and neither it nor an early wake-up changes anything";
+    OtherInputs = "other-inputs", "a request that is invalid in the lease's state is refused, and neither such a request nor an early wake-up changes any state";
     LostHostId = "lost-host-id", "a host that has lost its host id issues no further write to the lease, and grants nothing";
     Independence = "independence", "a step depends on nothing that the abstraction leaves out";
     Summaries = "summaries", "the summary of a read follows the rules of Disk Paxos, and refuses a damaged block";
     NoPanic = "no-panic", "no assertion fails";
     Reachability = "reachability", "each host reaches all expected situations";
-    CrossCheck = "cross-check", "runs of the whole cluster show only views that the search has found";
+    CrossCheck = "cross-check", "runs of the whole cluster reach only host views that the search has found";
 }
 
 impl Obligation {

@@ -1,9 +1,9 @@
 //! Builds the bytes of an abstract read. What it leaves open is filled with arbitrary records.
 
 use super::board::{HOSTS_MAX, Owner};
+use super::disk::{Blocks, overwrite};
 use super::instance::{Instance, canonical};
 use super::local::PRESENT;
-use super::machine::{Blocks, overwrite};
 use super::reads::Read;
 use crate::checker::ballots::host::{NOON, Position, Target};
 use lease_core::api::ReadData;

@@ -49,6 +49,8 @@ fn two_hosts_are_proved_and_whole_clusters_stay_within_their_views() {
 #[ignore = "takes minutes; .ci/run --long runs it"]
 fn large_worlds_of_two_hosts_stay_within_the_views() {
     let proof = proved(Setup::contenders(2, Profile::HARDENED), 1_000_000);
+    let (serial, result) = attempt(Setup::contenders(2, Profile::HARDENED), 0, &on(1));
+    assert_eq!((result, serial.views(), serial.host_states()), (Ok(()), proof.views(), proof.host_states()));
     for plan in [
         BallotPlan { crashes: None, ..BallotPlan::CALM },
         BallotPlan { late_writes: None, ..TWICE },
@@ -78,6 +80,16 @@ fn three_hosts_are_proved_and_whole_clusters_stay_within_their_views() {
 fn three_hosts_with_a_late_write_stay_within_the_views() {
     let proof = proved(Setup::contenders(3, Profile::HARDENED), 0);
     worlds::compare(&proof, BallotPlan { late_writes: Some(1), ..ONCE }, None);
+}
+
+/// The engine backs off from a crowd only if it sees three rivals. The summaries are checked before the first view.
+#[test]
+#[ignore = "takes a minute; .ci/run --long runs it"]
+fn the_summaries_of_four_hosts_are_correct() {
+    let options = Options { max_bytes: Some(1 << 20), ..on(2) };
+    let (proof, result) = attempt(Setup::contenders(4, Profile::HARDENED), 0, &options);
+    assert_eq!(result, Err(Unproved::Stopped(Stop::Memory)));
+    assert!(proof.views() > 0);
 }
 
 #[test]

@@ -86,7 +86,7 @@ impl<'a> Expansion<'a> {
             let is_unmoved = self.locals.context.ignores_other_inputs(&local.host);
             Obligation::OtherInputs
                 .require(is_unmoved)
-                .map_err(failure("gets a further request or an early wake-up"))?;
+                .map_err(failure("receives another request or an early wake-up"))?;
             let Instance { stock, frame, .. } = &self.instances().plain;
             let pending = stock.blocks.iter().filter(|block| block.lver.0 == local.top && block.bal > local.own.bal);
             self.known.pending = Some(pending.filter_map(|block| frame.owner(block.inp, block.inp2)).collect());

@@ -10,11 +10,11 @@ use crate::checker::ballots::host::{Client, Flight, Position, ResourceContext, T
 pub(super) fn step(context: &ResourceContext, local: &Local, step: Step, (version, read): (u64, Read)) -> String {
     let io = |at: u8| io(&local.host.flights[usize::from(at)]);
     let what = match step {
-        Step::Ask => return "asks for the lease".to_owned(),
+        Step::Ask => return "requests the lease".to_owned(),
         Step::Release => return "releases the lease".to_owned(),
         Step::Rejoin => return "joins again".to_owned(),
         Step::Crash => "crashes".to_owned(),
-        Step::LateReadsEnd => "gets the answer to a read that had timed out".to_owned(),
+        Step::LateReadsEnd => "receives the completion of a read that had timed out".to_owned(),
         Step::Wake(at) | Step::Starves(at) => local
             .host
             .awaited_by(at)
@@ -37,7 +37,7 @@ pub(super) fn during(local: &Local, what: &str) -> String {
     let work = match local.host.client {
         Client::Acquiring(_) => "during an acquire",
         Client::Releasing => "during a release",
-        Client::Idle => "with no request open",
+        Client::Idle => "with no request pending",
         _ => "while it holds the lease",
     };
     format!("{what}, {work}")

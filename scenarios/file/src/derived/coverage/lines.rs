@@ -23,15 +23,15 @@ impl Lines<'_> {
         let is_range = entry.value.as_str().is_some_and(|text| text.contains(".."));
         let line = match (self.is_used(entry), entry.table, entry.row.key) {
             (true, "cluster" | "host", "io_timeout" | "watchdog") if is_range => {
-                format!("{} between its ends", entry.written())
+                format!("{} inside its range", entry.written())
             }
             (true, "", "event") => "the times and hosts of events".to_owned(),
             (true, "", _) if entry.row.usage.role == Role::Describes => return,
             (true, ..) => return entry.inner().iter().for_each(|inner| self.add(inner)),
             (false, "cluster", "hosts") | (false, "", "host") => {
-                "the hosts after the third, but for their timeouts and releases".to_owned()
+                "hosts after the third (except their timeouts and releases)".to_owned()
             }
-            (false, "", "resource" | "lockspace") => format!("each further {}", entry.written()),
+            (false, "", "resource" | "lockspace") => format!("each additional {}", entry.written()),
             (false, ..) => entry.written(),
         };
         if !self.unused.contains(&line) {

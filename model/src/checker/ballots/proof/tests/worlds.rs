@@ -3,8 +3,8 @@
 use crate::checker::Space as _;
 use crate::checker::ballots::host::{BallotHost, Effects, NOON, Position};
 use crate::checker::ballots::proof::BallotProof;
-use crate::checker::ballots::proof::bystanders::Renewals;
 use crate::checker::ballots::proof::observer::{Observer, Sighting};
+use crate::checker::ballots::proof::renewals::Renewals;
 use crate::checker::ballots::sizes::STRIDES;
 use crate::checker::ballots::turns::Turn;
 use crate::checker::ballots::{BLOCKS, Ballots, LEADER, NO_PART, PARTS, REFEREE, Row, Scratch};
