@@ -142,7 +142,7 @@ fn the_duration_of_a_fault_decides() {
 fn a_forbidden_fault_is_left_out_and_the_race_without_faults_is_named() {
     let checked = Checked::of(&with_case("limit-of-zero"), "my.toml");
     assert_eq!((checked.status, checked.deciding()["property"].as_str()), (1, Some("I-AGREE")));
-    assert_has(&checked.first_lines(), &["This race occurs even without faults, so your file does not cause it."]);
+    assert_has(&checked.first_lines(), &["This race occurs even without the file's faults."]);
 }
 
 #[test]

@@ -21,7 +21,7 @@ const ASSUMPTIONS: [&str; 6] = [
     "no live host is considered dead, and each join gets a new generation",
     "a torn or damaged record reads as the old value, the new value or a checksum error, never as blank",
     "the lease is freshly initialised, and no other program writes to it or to the host ids",
-    "a write never lands after it was reported as done or failed, or after its host has rejoined",
+    "a write never lands after the storage has completed or failed it, or after its host has rejoined",
     "clients only acquire and release",
     "the lease code only compares and increases its counters, and depends on nothing that the abstraction omits",
 ];

@@ -269,7 +269,7 @@ impl Derivation {
         }
         if self.has_race_without_faults {
             text += if deciding.shape == WorldShape::Calm {
-                "This race occurs even without faults, so your file does not cause it.\n"
+                "This race occurs even without the file's faults.\n"
             } else {
                 "The search also found a ballot race that occurs even without faults.\n"
             };

@@ -29,7 +29,7 @@ impl FileSubject<'_> {
         let limits = Options { threads: options.threads, max_bytes: Some(options.max_bytes), ..Options::default() };
         let title = format!("abstract search of {} ({})", self.scenario.name, self.profile);
         let progress = |counts: &Progress| {
-            supervisor.update(Update::Step(format!("{} views  {title}, {} MiB", counts.unique, counts.bytes >> 20)))
+            supervisor.update(Update::Step(format!("{} states  {title}, {} MiB", counts.unique, counts.bytes >> 20)))
         };
         supervisor.update(Update::Step(title.clone()));
         let result = with_stop_flag(options, supervisor, &title, |stop, _| {
