@@ -221,6 +221,8 @@ fn the_advice_names_the_wait_of_each_storage_and_the_bug_of_each_release() {
         "storage = [{ no_path_retry = 'queue' }, { name = 'nas', kind = 'nfs', hard = true, io = 'threads' }]
         vm = [{ storage = 'nas' }]\nexpect.max_downtime = '5min'";
     assert_has(&slow_failover("storages", settings, ""), &["a lease", "`no_path_retry = 16`", "`soft,timeo="]);
+    let settings = settings.replace("no_path_retry = 'queue'", "kind = 'nfs', soft = true, timeo = 600, retrans = 6");
+    assert_eq!(slow_failover("mounts", &settings, "").matches("`soft,timeo=").count(), 1);
     let settings = "host = [{}, { profile = 'sanlock_5_1' }, {}]\nvm = [{}]\nexpect.max_downtime = '5min'";
     assert_has(&slow_failover("releases", settings, ""), &["--set lease=true", "has just joined"]);
 }
@@ -231,13 +233,34 @@ fn a_faster_failover_is_not_bought_with_new_harm() {
         expect.max_downtime = '140s'";
     assert_has(&slow_failover("hard-mount", settings, ""), &["--set io_timeout=", "`soft,timeo="]);
     let pinned = format!("host = [{}]", ["{ profile = 'sanlock_3_8_5' }"; 3].join(", "));
-    for (limit, hosts) in [(280, ""), (290, ""), (280, &pinned)] {
-        let settings = format!(
-            "cluster = {{ io_timeout = 16, no_path_retry = 20 }}\nvm = [{{ name = 'db', lease = 'R1' }}]\n\
-             expect = {{ max_downtime = '{limit}s', never = ['kill'] }}\n{hosts}"
+    for (limit, profile, hosts) in [(280, "sanlock_3_8_5", ""), (290, "sanlock_3_8_5", ""), (290, "hardened", &pinned)]
+    {
+        let file = format!(
+            "run = {{ profile = '{profile}', duration = '12min' }}\ncluster = {{ io_timeout = 16, no_path_retry = 20 }}\n\
+             vm = [{{ name = 'db', lease = 'R1' }}]\nexpect = {{ max_downtime = '{limit}s', never = ['kill'] }}\n{hosts}\n\
+             event = [{{ at = '2min', do = 'cut', lasts = '93s' }}, {{ at = '6min', host = 'A', do = 'power-loss' }}]"
         );
-        let text = slow_failover("outage", &settings, "{ at = '2min', do = 'cut', lasts = '93s' }, ");
+        let text = unwrapped(&run(&with_file("advice-outage", &file), "simulate my.toml --seeds 40", 1));
         // The first kills the VM in the outage, and the second allows two owners with sanlock 5.1.1.
-        assert!(!text.contains("Set `io_timeout = 1") && !text.contains("watchdog=30"), "{text}");
+        assert!(!text.contains("`io_timeout = ") && !text.contains("set that to 30"), "{text}");
     }
+}
+
+#[test]
+fn a_shorter_io_timeout_is_not_advised_if_it_kills_although_the_file_allows_that() {
+    let fault = |verb, host, lasts| format!("{{ at = '1min', host = '{host}', do = '{verb}', lasts = '{lasts}s' }}, ");
+    let advice = |cluster, limit, events: &str| {
+        let settings =
+            format!("cluster = {{ {cluster} }}\nvm = [{{ on = 'A', lease = 'R1' }}]\nexpect.max_downtime = '{limit}s'");
+        slow_failover("allowed-kill", &settings, events)
+    };
+    let raised = "io_timeout = 20, no_path_retry = 30";
+    for text in [
+        advice(raised, 260, &fault("cut", 'A', 100)),
+        advice("io_timeout = 10", 150, &(fault("cut", 'A', 55) + &fault("cut", 'C', 120))),
+    ] {
+        assert!(!text.contains("`io_timeout = "), "{text}");
+    }
+    // No formula covers this fault. The default would kill the VM in each run.
+    assert_has(&advice(raised, 210, &fault("reads-fail", 'A', 100)), &["Set `io_timeout = 17`"]);
 }

@@ -130,13 +130,13 @@ fn is_safe(changed: &Scenario, head: &Trace, key: Key) -> bool {
     let allows_early_takeover = |scenario| timeouts_of_early_takeover(scenario, head.profile).is_some();
     let is_open = allows_early_takeover(changed) && (sets_timeout || !allows_early_takeover(&head.scenario));
     let is_unsafe_upgrade = key == Key::Watchdog
-        && head.profile.is_sanlock()
+        && changed.hosts.iter().any(|host| profile_of_host(host, head.profile).is_sanlock())
         && setting(changed).watchdog as u64 != timeouts::WATCHDOG
         && is_open_after_upgrade(changed);
     !is_open && !is_unsafe_upgrade && !Hazard::all_of(changed, head.profile).iter().any(counts)
 }
 
-fn frees_leases_sooner(changed: &Scenario, original: &Scenario) -> bool {
+pub(crate) fn frees_leases_sooner(changed: &Scenario, original: &Scenario) -> bool {
     let (new, old) = (setting(changed), setting(original));
     new.io_timeout < old.io_timeout || new.watchdog < old.watchdog
 }

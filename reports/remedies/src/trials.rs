@@ -44,8 +44,16 @@ pub(crate) fn find(
     ladders.first().ok_or(Vec::new())?;
     let original = effort.allowance().report(&Changed::by_fixing(&[], head).case(head)).ok_or(Vec::new())?;
     let allowance = effort.allowance();
-    let mut trials =
-        Trials { head, violation, original, allowance, failed: Vec::new(), partial: Vec::new(), tried: Vec::new() };
+    let mut trials = Trials {
+        head,
+        violation,
+        original,
+        allowance,
+        failed: Vec::new(),
+        partial: Vec::new(),
+        tried: Vec::new(),
+        kills: None,
+    };
     let mut controls = Controls::new(&trials, effort);
     if let Some(cure) = ladders.iter().find_map(|ladder| trials.climb(ladder)) {
         if let Some(proof) = controls.proof(&cure.change.changed, search) {
@@ -87,6 +95,8 @@ struct Trials<'a> {
     /// The changes that cure the run, but not the gate.
     partial: Vec<Cure>,
     tried: Vec<String>,
+    /// [`Trials::count_kills`] without a change, once it is known.
+    kills: Option<usize>,
 }
 
 impl Trials<'_> {
@@ -130,6 +140,9 @@ impl Trials<'_> {
                 return None;
             }
         }
+        if changes::frees_leases_sooner(&change.changed.scenario, &self.head.scenario) && self.adds_kills(&change)? {
+            return None;
+        }
         let cure = Cure { judgement: self.judge(&change.changed, actions), change };
         if cure.judgement.ruling().is_green() {
             return Some(cure);
@@ -148,12 +161,30 @@ impl Trials<'_> {
         None
     }
 
+    /// The gate does not tell this, because a kill passes it unless the file forbids that.
+    fn adds_kills(&mut self, change: &Change) -> Option<bool> {
+        self.kills = self.kills.or_else(|| self.count_kills(&Changed::by_fixing(&[], self.head)));
+        Some(self.kills? < self.count_kills(&change.changed)?)
+    }
+
+    /// Counts the kills and resets in a few runs that continue past any harm. `None`: the allowance is spent.
+    fn count_kills(&mut self, changed: &Changed) -> Option<usize> {
+        let mut kills = 0;
+        for seed in 0..affordable_seeds(self.original.outcome.actions) {
+            let mut case = changed.case_of_seed(seed, self.head);
+            case.wanted = Some(Property::Exclusion);
+            let harm = self.allowance.report(&case)?.harm;
+            kills += harm.kills.len() + harm.resets.len();
+        }
+        Some(kills)
+    }
+
     /// `actions`: about those of one run.
     fn judge(&mut self, changed: &Changed, actions: u64) -> Judgement {
         let experiment = Experiment::of(&changed.scenario, changed.profile);
         let judgement = self.with_runner(|runner| match actions {
             ..=ACTIONS_MAX => experiment.judge(0..SEEDS, runner),
-            _ => experiment.count_failures(0..(30 * ACTIONS_MAX / actions).clamp(1, SEEDS), runner),
+            _ => experiment.count_failures(0..affordable_seeds(actions), runner),
         });
         self.allowance.spend(judgement.runs * actions);
         judgement
@@ -165,6 +196,11 @@ impl Trials<'_> {
         runner.prepare = &prepare;
         work(runner)
     }
+}
+
+/// Returns how many seeds a change gets if one run has so many actions.
+fn affordable_seeds(actions: u64) -> u64 {
+    (30 * ACTIONS_MAX / actions.max(1)).clamp(1, SEEDS)
 }
 
 /// Compares seeds with and without a change, to tell a cause from chance.

@@ -40,7 +40,8 @@ impl Proposals<'_> {
         let differs = |what: &str, setting| format!("{what} differs from its default: {}.", self.values(setting));
         let back = |key: &str, value: u64| format!("Go back to the default, `{key} = {value}`.");
         let mut setters = Vec::new();
-        if self.any_host(|host| host.io_timeout != Range::exactly(IO_TIMEOUT)) {
+        if self.any_host(|host| host.io_timeout != Range::exactly(IO_TIMEOUT)) && IO_TIMEOUT >= self.least_io_timeout()
+        {
             let cause = differs("sanlock's time limit for one disk request", Setting::IoTimeout);
             setters.push(self.io_timeout_of(IO_TIMEOUT, cause, back("io_timeout", IO_TIMEOUT), NEW_IO_TIMEOUT));
         }
@@ -95,9 +96,7 @@ impl Proposals<'_> {
         };
         let too_long = self.wait_for_lease(&values);
         let too_short = format!("{values}. A host gives up its leases after 8 io_timeouts without a renewal.");
-        // A faster failover must not cost the leases in an outage that they survive now.
-        let needed = self.longest_outage().map(surviving_io_timeout).filter(|needed| *needed <= own);
-        let shorter = (needed.unwrap_or(0).max(IO_TIMEOUT_MIN)..own.min(2 * IO_TIMEOUT_MAX))
+        let shorter = (self.least_io_timeout()..own.min(2 * IO_TIMEOUT_MAX))
             .rev()
             .map(|seconds| step(seconds, &too_long))
             .collect::<Vec<_>>();
@@ -165,15 +164,25 @@ impl Proposals<'_> {
         self.scenario.hosts.iter().map(|host| host.io_timeout.low).min().unwrap_or(IO_TIMEOUT)
     }
 
-    /// Returns the longest outage for which one would choose timeouts, as a host sees it, in seconds.
+    /// Returns the shortest io_timeout with which the leases survive each outage that they survive now.
+    fn least_io_timeout(&self) -> u64 {
+        let own = setting(self.scenario).io_timeout as u64;
+        self.outages().map(surviving_io_timeout).filter(|needed| *needed <= own).fold(IO_TIMEOUT_MIN, u64::max)
+    }
+
     pub(super) fn longest_outage(&self) -> Option<u64> {
+        self.outages().max()
+    }
+
+    /// Returns the length of each outage for which one would choose timeouts, as a host sees it, in seconds.
+    fn outages(&self) -> impl Iterator<Item = u64> {
         let cuts = self.scenario.script.iter().filter(|event| is_cut(&event.command));
         let scripted = cuts.filter_map(|cut| length_of_cut(self.scenario, cut));
         let scripted = scripted.map(|lasts| lasts.high + longest_reconnect(self.scenario));
         let ended =
             self.account.spans.iter().filter(|span| span.state == State::NoStorage && span.to != Instant::NEVER);
         let lengths = scripted.chain(ended.map(|span| span.to.micros_since(span.from)));
-        lengths.map(|micros| micros.div_ceil(SECOND)).filter(|seconds| *seconds < OUTAGE_MAX).max()
+        lengths.map(|micros| micros.div_ceil(SECOND)).filter(|seconds| *seconds < OUTAGE_MAX)
     }
 }
 

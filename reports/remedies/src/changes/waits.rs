@@ -71,7 +71,9 @@ impl Wait {
         waits.reduce(|mut first, other| {
             let [own, more] = [&first, &other].map(|it| it.settings.parse::<scenarios::Settings>().unwrap_or_default());
             first.settings = more.and(&own).to_string();
-            if !first.words.contains(&other.words) {
+            if other.words.contains(&first.words) {
+                first.words = other.words;
+            } else if !first.words.contains(&other.words) {
                 first.words += &format!(". Also set {}", other.words);
             }
             if other.was_longer && !first.was_longer {
