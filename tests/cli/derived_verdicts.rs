@@ -252,11 +252,20 @@ fn a_split_brain_that_only_the_test_of_recovery_causes_qualifies_the_verdict() {
 fn each_end_of_the_pool_manager_can_interrupt_its_task() {
     let scenario = scenarios::Scenario::named("pool-crash-in-add").unwrap();
     let (text, _) = scenario.text.split_once("[expect]").unwrap();
-    let [agent, daemon, host, link] = ["kill-agent", "kill-daemon", "power-loss", "cut-link"].map(|verb| {
-        let folder = with_file("verdicts-pool", &text.replace("kill-agent", verb));
-        let search = &Checked::of(&folder, "my.toml --property I-XLEASE").derived["searches"][0];
+    let text = text.lines().filter(|line| !line.starts_with("lasts")).collect::<Vec<_>>().join("\n");
+    let search = |verb, power| {
+        let text = format!("{}\n[manager]\npower_management = '{power}'", text.replace("kill-agent", verb));
+        let checked = Checked::of(&with_file("verdicts-pool", &text), "my.toml --property I-XLEASE");
+        let search = &checked.derived["searches"][0];
         assert!(search["kind"] == "pool" && search["within_file"] == true, "{search}");
-        search["states"].as_u64().unwrap()
-    });
-    assert!(agent == host && daemon == host && link < host, "{agent} {daemon} {host} {link}");
+        (checked.status, search["states"].as_u64().unwrap())
+    };
+    let (_, interrupted) = search("power-loss", "none");
+    for (verb, power) in
+        [("power-loss", "none"), ("kill-agent", "none"), ("kill-daemon", "none"), ("fence-host", "honest")]
+    {
+        assert_eq!(search(verb, power), (0, interrupted), "{verb}");
+    }
+    assert!(search("cut-link", "none").1 < interrupted);
+    assert_eq!(search("cut-link", "honest").1, interrupted);
 }

@@ -8,6 +8,7 @@ use crate::scenario::{Area, Command, Scenario, extras_of};
 use crate::vms::VmCommand;
 use Fault::*;
 use model::checker::allowance::{Allowance, Need};
+use model::manager::PowerManagement;
 use model::pool::PoolTask;
 
 const ENDLESS: u64 = u64::MAX;
@@ -49,6 +50,7 @@ pub(super) fn allowance(scenario: &Scenario, asked: &Asked) -> Allowance {
         scenario,
         |it| matches!(it, Command::Pool(PoolCommand::Task(PoolTask::RemoveLease(name))) if scenario.resources.iter().any(|lease| lease.name.as_bytes() == name.text())),
     );
+    let is_fenced = has(SILENCES) && scenario.manager.power_management != PowerManagement::None;
     let mut allowance = Allowance::default();
     for (need, is_allowed) in [
         (Need::Crash, has(&[PowerLoss, Fence, Reinstall])),
@@ -82,11 +84,7 @@ pub(super) fn allowance(scenario: &Scenario, asked: &Asked) -> Allowance {
         (Need::Migration, has(&[MigrateVm])),
         (Need::FailedMigration, loses_answer || scenario.faults.get(MigrateVm).is_some()),
         (Need::LeaseRemoval, removes_lease),
-        (
-            Need::PoolManagerEnd,
-            has(&[PowerLoss, Fence, Reinstall, DaemonKill, WdmdKill, WdmdStall])
-                || has_event(scenario, |it| *it == Command::Vm(VmCommand::KillAgent)),
-        ),
+        (Need::PoolManagerEnd, is_fenced || asked.faults.iter().any(|fault| fault.ends_pool_manager(scenario))),
     ] {
         allowance.allow_if(need, is_allowed);
     }

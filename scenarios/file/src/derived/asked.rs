@@ -30,6 +30,14 @@ pub(super) struct AskedFault {
 }
 
 impl AskedFault {
+    /// Whether it can stop the pool manager at once. A storage outage does so after a while.
+    pub(super) fn ends_pool_manager(&self, scenario: &Scenario) -> bool {
+        use Fault::*;
+        let kills_agent = |index: usize| scenario.script[index].command == Command::Vm(VmCommand::KillAgent);
+        matches!(self.stated, PowerLoss | Fence | Reinstall | DaemonKill | WdmdKill | WdmdStall)
+            || self.event.is_some_and(kills_agent)
+    }
+
     /// Returns the fault that has the same effect in a kind of world. `None`: it cannot strike there.
     pub(super) fn stand_in(&self, kind: WorldKind) -> Option<Fault> {
         use Fault::*;
@@ -177,6 +185,7 @@ impl Asked {
                 }
             }
             Command::Vm(VmCommand::KillAgent) => add(Fault::CutLink, Range::exactly(u64::MAX)),
+            Command::Vm(VmCommand::Fence) => add(Fault::PowerLoss, Range::exactly(u64::MAX)),
             Command::Io { fate: IoOutcome::Split { answer, .. }, .. } => add(Fault::SplitRead, answer),
             Command::Io { fate: IoOutcome::Struck(fault), .. } => add(fault, fault.usual_length()),
             _ => event

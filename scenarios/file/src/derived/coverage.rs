@@ -82,6 +82,9 @@ impl Samples<'_> {
         };
         match fault.stated {
             stated if stated.is_about_vms() && self.has_any_manager() => true,
+            _ if matches!(self.worlds[..], [(WorldKind::Pool, _)]) && fault.ends_pool_manager(self.source.scenario) => {
+                true
+            }
             // Only an ideal owner leaves, and in one step.
             Fault::Leave => false,
             _ => self.worlds.iter().any(is_in),
