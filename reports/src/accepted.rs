@@ -45,8 +45,8 @@ pub fn warnings(scenario: &Scenario, profile: ProfileName, tested: &Tested) -> V
     }));
     if let Some(harm) = record.harm.filter(|_| record.causes.is_none()) {
         warnings.push(format!(
-            "Under {profile}, I-UP accepts whatever harm its seed currently causes: {}. To record that as the limit: \
-             {command}",
+            "Under {profile}, I-UP accepts this harm: {}. Unless [expect] lists it, it is whatever the seed currently \
+             causes. To record it as the limit: {command}",
             harm.words().join(", ")
         ));
     }

@@ -87,7 +87,7 @@ fn readmes_example_turns_red_with_a_restart_and_an_older_copy_says_that_it_would
 #[test]
 fn an_accepted_kill_does_not_accept_a_reset() {
     let folder = with_file("kinds", &case("kill-then-reset"));
-    assert_has(&run(&folder, "gate my.toml --seeds 2", 0), &["harm its seed currently causes: kill."]);
+    assert_has(&run(&folder, "gate my.toml --seeds 2", 0), &["accepts this harm: kill. Unless"]);
     let text = run(&folder, "gate my.toml --seeds 2 --set no_path_retry=queue", 1);
     assert_has(&again(&folder, &text), &["The watchdog reset kvm1"]);
     assert_has(&run(&folder, "expect my.toml --seeds 2", 0), &["only this harm: kill."]);
@@ -186,6 +186,25 @@ fn the_faults_of_the_whole_run_decide_whether_the_other_limits_were_tested() {
     edit(&folder, |text| text.replace("I-UP = 6", "I-UP = 0").replace("\"10s\"", "\"60s\""));
     let text = unwrapped(&run(&folder, "gate my.toml --seeds 10", 1));
     assert!(text.contains("never happened") && !text.contains("stale"), "{text}");
+}
+
+#[test]
+fn a_fault_after_an_accepted_violation_counts_if_all_harm_is_accepted() {
+    let text = case("fault-after-violation").replace("\"2s\"", "\"60s\"").replace("\"10min\"", "\"15min\"");
+    let folder = with_file("all-accepted", &text);
+    assert_has(&run(&folder, "expect my.toml --seeds 6", 0), &["kill"]);
+    run(&folder, "gate my.toml --seeds 6", 0);
+}
+
+#[test]
+fn accepted_harm_hides_no_untested_limit_on_time() {
+    let text = "resource = [{ name = 'db' }, { name = 'web' }]
+        vm = [{ on = 'A', lease = 'db' }, { name = 'web', on = 'B', lease = 'web', restart_within = '0s..400s' }]
+        event = [{ at = '3min', host = 'A', do = 'cut', lasts = '120s' }, { at = '50min', host = 'B', do = 'power-loss' }]
+        run = { profile = 'sanlock_3_8_5', duration = '15min' }
+        expect = { never = ['kill'], sanlock_3_8_5 = { I-UP = 0, harm = ['kill'] } }";
+    assert_has(&run(&with_file("time-limit", text), "gate my.toml --seeds 2", 1), &["due only after the end"]);
+    run(&with_file("time-limit", &text.replace("50min", "8min")), "gate my.toml --seeds 2", 0);
 }
 
 #[test]

@@ -7,6 +7,7 @@
 pub use crate::accepted::{Accepted, Causes, HarmKinds};
 
 use crate::behaviours::Behaviours;
+use crate::origin::is_own;
 use crate::profile::ProfileName;
 use crate::scenario::{Scenario, extras_of};
 use model::history::{Property, Symptom};
@@ -96,14 +97,18 @@ impl Acceptance {
         self.is_strict && !is_accepted
     }
 
-    /// Whether a limit on harm can still fail a run.
+    /// Whether a limit on harm or on time can still fail a run.
     pub fn forbids_harm(&self, scenario: &Scenario) -> bool {
-        let forbidden = scenario.forbidden();
+        let (forbidden, tests_time) = (scenario.forbidden(), self.is_strict && is_own(scenario));
+        let limits_vm = scenario.vms.iter().any(|vm| vm.back.is_some() || vm.formula.is_some());
+        let limits_volume = scenario.lvm.volumes.iter().any(|volume| volume.back.is_some() || volume.formula.is_some());
         let limits = [
             (forbidden.kill, Symptom::ForbiddenKill),
             (forbidden.reset, Symptom::ForbiddenReset),
             (forbidden.failed_write, Symptom::ForbiddenFailedWrite),
             (forbidden.downtime_micros_max.is_some(), Symptom::ForbiddenDowntime),
+            (tests_time && limits_vm, Symptom::WrongDowntime),
+            (tests_time && limits_volume, Symptom::WrongTimeInactive),
         ];
         limits.into_iter().any(|(is_set, symptom)| is_set && !self.accepts(symptom, &[]))
     }
