@@ -532,7 +532,7 @@ impl Listing {
 const SCENARIOS: &[&str] = &["SCENARIO ", "FAULT_MODEL ", "hardened ", "sanlock_3_8_5 ", "WHAT HAPPENS "];
 const WORLDS: &[&str] =
     &["WORLD ", "FAULT_MODEL ", "SEARCH ", "STATES", "hardened ", "sanlock_3_8_5 ", "without_leases ", "WHAT HAPPENS "];
-const PROPERTIES: &[&str] = &["RULE ", "VIOLATION ", "WHAT MUST HOLD "];
+const PROPERTIES: &[&str] = &["INVARIANT ", "VIOLATION ", "WHAT MUST HOLD "];
 const FAULTS: &[&str] = &["FAULT ", "FAULT_MODEL ", "TRIGGER ", "WHAT HAPPENS "];
 const BEHAVIOURS: &[&str] = &["BEHAVIOUR ", "sanlock_3_8_5 ", "hardened ", "KNOWN BUG "];
 const PROCEDURES: &[&str] = &["PROCEDURE ", "RELEASES ", "PURPOSE "];

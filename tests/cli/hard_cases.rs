@@ -28,4 +28,10 @@ fn a_file_without_a_profile_is_pardoned_neither_forbidden_harm_nor_a_split_brain
         let text = run(&with_file(name, &case(name)), "gate my.toml --profile sanlock_3_8_5 --seeds 12", 1);
         assert_has(&text, &[harm, "seed 70000000000"]);
     }
+    let folder = with_file("compared", &case("split-at-range-end"));
+    let text = run(&folder, "what-if my.toml --set io_timeout=10 --seeds 12", 0);
+    assert_has(
+        &text,
+        &["With `--profile sanlock_3_8_5`, the gate fails with each setting. One of its runs has a split brain"],
+    );
 }

@@ -80,7 +80,7 @@ impl Comparison {
         match (self.best(), dangerous) {
             (Some((index, reason)), None) => format!("{} {reason}", self.columns[index].name()),
             (Some((index, reason)), Some(other)) => {
-                format!("{} {reason}; {} can reset hosts", self.columns[index].name(), other.name())
+                format!("{} {reason}; {} can reset hosts", self.columns[index].name(), other.name_within())
             }
             (None, Some(column)) => {
                 match self.columns.iter().find(|other| !other.is_enough && !other.can_reset_hosts) {
@@ -134,7 +134,13 @@ impl Comparison {
         };
         let rulings = [(Holds, "passes"), (Violated, "fails"), (NotExercised, "cannot test the file")];
         let clauses = rulings.into_iter().filter_map(clause).collect::<Vec<_>>();
-        (!clauses.is_empty()).then(|| format!("The gate {}.", clauses.join(", and ")))
+        let clauses = (!clauses.is_empty()).then(|| clauses.join(", and "))?;
+        // Without the flag, the gate pardons such a hard case if the file names no profile.
+        if self.columns.iter().any(|column| column.gate_has_split_brain && column.split_brains.value == 0.0) {
+            let reason = "One of its runs has a split brain that the table's runs miss";
+            return Some(format!("With `--profile {}`, the gate {clauses}. {reason}.", self.profile));
+        }
+        Some(format!("The gate {clauses}."))
     }
 
     /// Explains the words of the table and its marks, in sentences.
