@@ -249,6 +249,18 @@ fn a_split_brain_that_only_the_test_of_recovery_causes_qualifies_the_verdict() {
 }
 
 #[test]
+fn fencing_by_a_device_that_lies_is_not_searched_as_a_power_loss() {
+    for (device, status) in [("lies", 1), ("honest", 0)] {
+        let text = format!(
+            "run.profile = 'sanlock_3_8_5'\nmanager.power_management = '{device}'\nvm = [{{ on = 'A' }}]\n\
+             event = [{{ at = '3min', host = 'A', do = 'fence-host' }}]"
+        );
+        let checked = Checked::of(&with_file("verdicts-fence", &text), "my.toml");
+        assert_eq!(checked.status, status, "{}", checked.text);
+    }
+}
+
+#[test]
 fn each_end_of_the_pool_manager_can_interrupt_its_task() {
     let scenario = scenarios::Scenario::named("pool-crash-in-add").unwrap();
     let (text, _) = scenario.text.split_once("[expect]").unwrap();

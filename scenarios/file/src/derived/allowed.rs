@@ -50,7 +50,7 @@ pub(super) fn allowance(scenario: &Scenario, asked: &Asked) -> Allowance {
         scenario,
         |it| matches!(it, Command::Pool(PoolCommand::Task(PoolTask::RemoveLease(name))) if scenario.resources.iter().any(|lease| lease.name.as_bytes() == name.text())),
     );
-    let is_fenced = has(SILENCES) && scenario.manager.power_management != PowerManagement::None;
+    let is_fenced = has(SILENCES) && scenario.manager.power_management == PowerManagement::Honest;
     let mut allowance = Allowance::default();
     for (need, is_allowed) in [
         (Need::Crash, has(&[PowerLoss, Fence, Reinstall])),

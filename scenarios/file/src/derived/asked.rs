@@ -12,6 +12,7 @@ use crate::world::{WorldKind, shortest_timeout};
 use lease_core::api::{Mode, Request};
 use model::limits::Budget;
 use model::lvm::LvmVerb;
+use model::manager::PowerManagement;
 use sim_disk::Ending;
 
 pub(super) const SECOND: u64 = 1_000_000;
@@ -135,6 +136,12 @@ impl Asked {
                 Command::Ask(_, Request::Convert { .. }) => asked.conversions = true,
                 // A false report of an agent is no confirmation, which needs a silent host.
                 Command::Vm(VmCommand::ReportDown) => {}
+                Command::Vm(VmCommand::Fence) => {
+                    // A world fences only a silent host, and a device that lies leaves that host running.
+                    let lies = scenario.manager.power_management == PowerManagement::Lies;
+                    let fault = if lies { Fault::CutLink } else { Fault::PowerLoss };
+                    asked.add(fault, Range::exactly(u64::MAX), Some(index), Area::Any);
+                }
                 _ if event.command.fault().is_some_and(|fault| limit(scenario, fault) == 0) => {}
                 Command::Fault(Fault::SlowIo) => asked.add(
                     Fault::SlowIo,
@@ -185,7 +192,6 @@ impl Asked {
                 }
             }
             Command::Vm(VmCommand::KillAgent) => add(Fault::CutLink, Range::exactly(u64::MAX)),
-            Command::Vm(VmCommand::Fence) => add(Fault::PowerLoss, Range::exactly(u64::MAX)),
             Command::Io { fate: IoOutcome::Split { answer, .. }, .. } => add(Fault::SplitRead, answer),
             Command::Io { fate: IoOutcome::Struck(fault), .. } => add(fault, fault.usual_length()),
             _ => event
