@@ -247,6 +247,15 @@ fn a_faster_failover_is_not_bought_with_new_harm() {
 }
 
 #[test]
+fn a_long_scenario_still_gets_a_shorter_io_timeout() {
+    let file =
+        "run = { profile = 'sanlock_3_8_5', duration = '24h' }\ncluster = { io_timeout = 20, no_path_retry = 30 }
+        vm = [{ on = 'A', lease = 'R1' }]\nexpect.max_downtime = '190s'
+        event = [{ at = '6min', host = 'A', do = 'power-loss' }]";
+    assert_has(&failure("long", file, ""), &["`io_timeout = 10`"]);
+}
+
+#[test]
 fn a_shorter_io_timeout_is_not_advised_if_it_kills_although_the_file_allows_that() {
     let fault = |verb, host, lasts| format!("{{ at = '1min', host = '{host}', do = '{verb}', lasts = '{lasts}s' }}, ");
     let advice = |cluster, limit, events: &str| {

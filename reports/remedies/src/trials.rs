@@ -8,7 +8,7 @@ use model::harm::Killer;
 use model::history::{Property, Symptom, Violation};
 use reports::account::{Account, rule};
 use scenarios::cause::{Allowance, Changed, Effort, FlawSearch, Leaving, SURE, Series, is_about_availability, seeds};
-use scenarios::{Case, Experiment, Judgement, RunId, RunReport, Runner, Settings, Trace, Verdict};
+use scenarios::{Case, Experiment, Judgement, RunId, RunReport, RunRequest, Runner, Settings, Trace, Verdict};
 
 /// The seeds whose gate runs confirm a change. With the moved faults and the hard cases, that is up to 36 runs.
 const SEEDS: u64 = 8;
@@ -95,8 +95,8 @@ struct Trials<'a> {
     /// The changes that cure the run, but not the gate.
     partial: Vec<Cure>,
     tried: Vec<String>,
-    /// [`Trials::count_kills`] without a change, once it is known.
-    kills: Option<usize>,
+    /// A number of seeds, and their kills and resets without a change.
+    kills: Option<(u64, usize)>,
 }
 
 impl Trials<'_> {
@@ -140,7 +140,9 @@ impl Trials<'_> {
                 return None;
             }
         }
-        if changes::frees_leases_sooner(&change.changed.scenario, &self.head.scenario) && self.adds_kills(&change)? {
+        if changes::frees_leases_sooner(&change.changed.scenario, &self.head.scenario)
+            && self.adds_kills(&change.changed, actions)
+        {
             return None;
         }
         let cure = Cure { judgement: self.judge(&change.changed, actions), change };
@@ -161,22 +163,26 @@ impl Trials<'_> {
         None
     }
 
-    /// The gate does not tell this, because a kill passes it unless the file forbids that.
-    fn adds_kills(&mut self, change: &Change) -> Option<bool> {
-        self.kills = self.kills.or_else(|| self.count_kills(&Changed::by_fixing(&[], self.head)));
-        Some(self.kills? < self.count_kills(&change.changed)?)
+    /// The gate does not tell this, because a kill passes it unless the file forbids that. `actions`: of a whole run.
+    fn adds_kills(&mut self, changed: &Changed, actions: u64) -> bool {
+        let (seeds, unchanged) = self.kills.unwrap_or_else(|| {
+            let seeds = affordable_seeds(4 * actions);
+            (seeds, self.count_kills(&Changed::by_fixing(&[], self.head), seeds))
+        });
+        self.kills = Some((seeds, unchanged));
+        self.allowance.spend(seeds * actions);
+        self.count_kills(changed, seeds) > unchanged
     }
 
-    /// Counts the kills and resets in a few runs that continue past any harm. `None`: the allowance is spent.
-    fn count_kills(&mut self, changed: &Changed) -> Option<usize> {
-        let mut kills = 0;
-        for seed in 0..affordable_seeds(self.original.outcome.actions) {
+    /// Counts the kills and resets in runs that continue past any harm.
+    fn count_kills(&self, changed: &Changed, seeds: u64) -> usize {
+        let of_seed = |seed| {
             let mut case = changed.case_of_seed(seed, self.head);
             case.wanted = Some(Property::Exclusion);
-            let harm = self.allowance.report(&case)?.harm;
-            kills += harm.kills.len() + harm.resets.len();
-        }
-        Some(kills)
+            let harm = RunRequest::of(&case).run().harm;
+            harm.kills.len() + harm.resets.len()
+        };
+        (0..seeds).map(of_seed).sum()
     }
 
     /// `actions`: about those of one run.
