@@ -95,8 +95,8 @@ struct Trials<'a> {
     /// The changes that cure the run, but not the gate.
     partial: Vec<Cure>,
     tried: Vec<String>,
-    /// A number of seeds, and their kills and resets without a change.
-    kills: Option<(u64, usize)>,
+    /// The kills and resets of [`SEEDS`] runs without a change, once they are counted.
+    kills: Option<usize>,
 }
 
 impl Trials<'_> {
@@ -141,7 +141,7 @@ impl Trials<'_> {
             }
         }
         if changes::frees_leases_sooner(&change.changed.scenario, &self.head.scenario)
-            && self.adds_kills(&change.changed, actions)
+            && self.adds_kills(&change.changed)?
         {
             return None;
         }
@@ -163,26 +163,32 @@ impl Trials<'_> {
         None
     }
 
-    /// The gate does not tell this, because a kill passes it unless the file forbids that. `actions`: of a whole run.
-    fn adds_kills(&mut self, changed: &Changed, actions: u64) -> bool {
-        let (seeds, unchanged) = self.kills.unwrap_or_else(|| {
-            let seeds = affordable_seeds(4 * actions);
-            (seeds, self.count_kills(&Changed::by_fixing(&[], self.head), seeds))
-        });
-        self.kills = Some((seeds, unchanged));
-        self.allowance.spend(seeds * actions);
-        self.count_kills(changed, seeds) > unchanged
+    /// The gate does not tell this, because a kill passes it unless the file forbids that. `None`: interrupted.
+    fn adds_kills(&mut self, changed: &Changed) -> Option<bool> {
+        self.kills = self.kills.or_else(|| self.count_kills(&Changed::by_fixing(&[], self.head), usize::MAX));
+        let unchanged = self.kills?;
+        Some(self.count_kills(changed, unchanged)? > unchanged)
     }
 
-    /// Counts the kills and resets in runs that continue past any harm.
-    fn count_kills(&self, changed: &Changed, seeds: u64) -> usize {
-        let of_seed = |seed| {
+    /// Counts the kills and resets in runs that continue past any harm, until there are more than `limit`.
+    ///
+    /// Whether an outage kills depends on the renewal phase, so even a long scenario needs all seeds. They are not
+    /// charged to the allowance, which already bounds the number of changes.
+    fn count_kills(&mut self, changed: &Changed, limit: usize) -> Option<usize> {
+        let mut kills = 0;
+        for seed in 0..SEEDS {
             let mut case = changed.case_of_seed(seed, self.head);
             case.wanted = Some(Property::Exclusion);
-            let harm = RunRequest::of(&case).run().harm;
-            harm.kills.len() + harm.resets.len()
-        };
-        (0..seeds).map(of_seed).sum()
+            let report = RunRequest::of(&case).go_on(|_| self.allowance.spend(0)).run();
+            if report.outcome.stopped {
+                return None;
+            }
+            kills += report.harm.kills.len() + report.harm.resets.len();
+            if kills > limit {
+                break;
+            }
+        }
+        Some(kills)
     }
 
     /// `actions`: about those of one run.
