@@ -137,9 +137,12 @@ impl Asked {
                 // A false report of an agent is no confirmation, which needs a silent host.
                 Command::Vm(VmCommand::ReportDown) => {}
                 Command::Vm(VmCommand::Fence) => {
-                    // A world fences only a silent host, and a device that lies leaves that host running.
-                    let lies = scenario.manager.power_management == PowerManagement::Lies;
-                    let fault = if lies { Fault::CutLink } else { Fault::PowerLoss };
+                    let fault = match scenario.manager.power_management {
+                        PowerManagement::None => continue,
+                        PowerManagement::Honest => Fault::PowerLoss,
+                        // A world fences only a silent host, and a device that lies leaves that host running.
+                        PowerManagement::Lies => Fault::CutLink,
+                    };
                     asked.add(fault, Range::exactly(u64::MAX), Some(index), Area::Any);
                 }
                 _ if event.command.fault().is_some_and(|fault| limit(scenario, fault) == 0) => {}
