@@ -249,8 +249,8 @@ fn a_split_brain_that_only_the_test_of_recovery_causes_qualifies_the_verdict() {
 }
 
 #[test]
-fn fencing_by_a_device_that_lies_is_not_searched_as_a_power_loss() {
-    for (device, status) in [("lies", 1), ("honest", 0)] {
+fn only_fencing_by_an_honest_device_is_searched_as_a_power_loss() {
+    for (device, status) in [("lies", 1), ("honest", 0), ("none", 3)] {
         let text = format!(
             "run.profile = 'sanlock_3_8_5'\nmanager.power_management = '{device}'\nvm = [{{ on = 'A' }}]\n\
              event = [{{ at = '3min', host = 'A', do = 'fence-host' }}]"

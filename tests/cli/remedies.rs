@@ -256,6 +256,16 @@ fn a_long_scenario_still_gets_a_shorter_io_timeout() {
 }
 
 #[test]
+fn a_long_scenario_gets_no_io_timeout_that_kills_in_other_seeds() {
+    // With io_timeout 10, the VM survives this outage in seeds 0 to 3, and is killed in seeds 4 and 5.
+    let file = "run = { profile = 'sanlock_3_8_5', duration = '4h' }\ncluster = { io_timeout = 20, no_path_retry = 30 }
+        vm = [{ on = 'A', lease = 'R1' }]\nexpect.max_downtime = '190s'
+        event = [{ at = '70s', host = 'A', do = 'reads-fail', lasts = '68s' },
+                 { at = '6min', host = 'A', do = 'power-loss' }]";
+    assert_has(&failure("long-outage", file, ""), &["Set `io_timeout = 13`"]);
+}
+
+#[test]
 fn a_shorter_io_timeout_is_not_advised_if_it_kills_although_the_file_allows_that() {
     let fault = |verb, host, lasts| format!("{{ at = '1min', host = '{host}', do = '{verb}', lasts = '{lasts}s' }}, ");
     let advice = |cluster, limit, events: &str| {
