@@ -252,6 +252,84 @@ fn a_key_without_effect_is_named() {
 }
 
 #[test]
+fn a_fence_that_cannot_happen_tests_no_limit() {
+    for (hosts, device, words) in [
+        (2, "none", "fence-host has no effect here, because the manager cannot fence"),
+        (1, "honest", "fence-host has no effect here, because fencing needs a second host"),
+        (2, "honest", "db was down for longer"),
+    ] {
+        let text = format!(
+            "cluster.hosts = {hosts}\nmanager.power_management = '{device}'\nexpect.max_downtime = '10s'\n\
+             event = [{{ at = '100s', host = 'A', do = 'fence-host' }}]\n{DB}"
+        );
+        let output = leaselab_in(&desk("fence", &text), "gate my.toml --quick FEW");
+        let said = unwrapped(&printed(&output));
+        assert!(!output.status.success() && said.contains(words), "{said}");
+    }
+}
+
+#[test]
+fn a_refused_request_is_named() {
+    for (device, before, verb, is_refused) in [
+        ("none", "host = 'A', do = 'power-loss'", "fence-host", true),
+        ("honest", "do = 'restart-manager', lasts = '60s'", "fence-host", true),
+        ("honest", "host = 'A', do = 'cut-link', lasts = '5s'", "confirm-rebooted", true),
+        ("honest", "host = 'A', do = 'cut-link', lasts = '5s'", "fence-host", false),
+        ("honest", "do = 'restart-manager', lasts = '60s'", "reboot-host", false),
+    ] {
+        let text = format!(
+            "manager.power_management = '{device}'\n\
+             event = [{{ at = '90s', {before} }}, {{ at = '100s', host = 'A', do = '{verb}' }}]\n{DB}"
+        );
+        let said = run(&desk("refused", &text), "gate my.toml --quick FEW", 0);
+        assert_eq!(said.contains(&format!("manager refused {verb} (line 2)")), is_refused, "{said}");
+    }
+}
+
+#[test]
+fn advice_on_aiming_needs_an_event_that_was_not_refused() {
+    for (verb, has_advice) in [("power-loss", true), ("fence-host", false)] {
+        let text = format!(
+            "event = [{{ at = '90s', host = 'B', do = '{verb}' }},\n\
+             {{ at = '100s', host = 'A', do = 'confirm-rebooted' }}]\n{DB}"
+        );
+        let said = run(&desk("aim", &text), "simulate my.toml --seeds 0..2", 0);
+        assert!(said.contains("The manager refused confirm-rebooted (line 2)"), "{said}");
+        assert_eq!(said.contains("To aim"), has_advice, "{said}");
+    }
+}
+
+#[test]
+fn a_comparison_may_remove_fencing_unless_that_is_the_only_fault() {
+    for (verb, is_tested) in [("power-loss", true), ("switch-on", false)] {
+        let text = format!(
+            "manager.power_management = 'honest'\n\
+             event = [{{ at = '90s', host = 'A', do = '{verb}' }}, {{ at = '100s', host = 'A', do = 'fence-host' }}]\n{}",
+            DB.replace("200s", "10min")
+        );
+        let folder = desk("unfenced", &text);
+        let said = run(&folder, "what-if my.toml --set power_management=none --seeds 2", 0);
+        assert_eq!(said.contains("power_management=none was not tested"), !is_tested, "{said}");
+        run(&folder, "simulate my.toml --set power_management=none --seeds 0..2", if is_tested { 0 } else { 3 });
+    }
+}
+
+#[test]
+fn what_leaves_a_host_alone_does_not_hit_it() {
+    for (event, is_hit) in [
+        ("host = 'A', do = 'fence-host'", false),
+        ("host = 'A', do = 'confirm-rebooted'", false),
+        ("do = 'deactivate-domain'", false),
+        ("do = 'restart-manager'", false),
+        ("do = 'deactivate-domain', force = true", true),
+        ("host = 'A', do = 'cut-link'", true),
+    ] {
+        let text = format!("event = [{{ at = '100s', {event} }}]\n{DB}");
+        assert_eq!(report(&text, &mut ()).has_hit_holder, is_hit, "{event}");
+    }
+}
+
+#[test]
 fn the_real_sanlock_is_judged_by_the_users_file() {
     if !sanlock_is_installed() {
         return;

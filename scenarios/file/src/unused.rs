@@ -12,7 +12,9 @@ mod worlds;
 use crate::acceptance::Acceptance;
 use crate::faults::Fault;
 use crate::language::Role;
+use crate::moments::is_repair;
 use crate::scenario::{Command, Scenario};
+use crate::vms::VmCommand;
 use entries::Entry;
 use model::history::Property;
 use reasons::Reason;
@@ -39,6 +41,7 @@ impl Unused {
             Reason::NoKillCommand => original.lvm.groups.iter().any(|group| group.kill_command.is_some()),
             // A setting replaces the hosts' own values. Only the `kill_grace` that follows a watchdog does not.
             Reason::OwnOfHosts => true,
+            Reason::NoPowerManagement | Reason::NoFenceProxy => !self.is_demand,
             _ => false,
         }
     }
@@ -83,7 +86,7 @@ impl Account<'_> {
         match reason {
             None => drop(self.used.insert(entry.written())),
             Some(reason) => {
-                let is_demand = is_demand(entry, reason);
+                let is_demand = is_demand(self.scenario, entry, reason);
                 if is_demand || !is_table_named {
                     self.unused.push((Unused { key: entry.written(), is_demand, reason }, entry.index));
                 }
@@ -109,11 +112,17 @@ impl Account<'_> {
     }
 }
 
-fn is_demand(entry: &Entry<'_>, reason: Reason) -> bool {
+fn is_demand(scenario: &Scenario, entry: &Entry<'_>, reason: Reason) -> bool {
     match (entry.row.usage.role, reason) {
         (_, Reason::AlwaysInWorld) => false,
         // The file itself has replaced the key, or switched off what it is about.
         (_, Reason::OtherProfile(_) | Reason::OwnOfHosts | Reason::NoRecovery) => false,
+        // Beside another fault, a failed attempt to fence can be what the file is meant to test.
+        (_, Reason::NoPowerManagement | Reason::NoFenceProxy) => {
+            let is_fence = |command: &Command| *command == Command::Vm(VmCommand::Fence);
+            scenario.script.iter().all(|event| is_fence(&event.command) || is_repair(&event.command))
+                && scenario.faults.iter().all(|(_, wish)| wish.is_none())
+        }
         (Role::Expectation, _) | (_, Reason::NoFaultKinds) => true,
         (Role::Fault, _) => !entry.has_default(),
         (Role::Describes | Role::Setting, _) => false,

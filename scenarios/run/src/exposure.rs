@@ -2,12 +2,13 @@
 //! in which they do not say little about a failover, however many of them break no rule.
 
 use lease_core::api::Request;
+use model::action::HostReport;
 use model::holders::Holders;
 use model::setup::Host;
 use model::{Action, Event};
 use scenario_file::faults::Fired;
 use sim_disk::Ending;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone)]
 pub(crate) struct Exposure {
@@ -23,6 +24,10 @@ pub(crate) struct Exposure {
     pub(super) aimed: Fired,
     /// Whether the manager has used power management.
     pub(crate) has_fenced: bool,
+    /// How many requests of people the manager has refused.
+    pub(crate) refusals: u32,
+    /// The events of the script among them.
+    pub(super) refused_events: BTreeSet<u16>,
 }
 
 impl Exposure {
@@ -35,6 +40,8 @@ impl Exposure {
             is_limited: false,
             aimed: Fired::NONE,
             has_fenced: false,
+            refusals: 0,
+            refused_events: BTreeSet::new(),
         }
     }
 
@@ -76,6 +83,8 @@ impl Exposure {
             {
                 self.hit(Some(host), holders);
             }
+            // These name a host, but leave it alone.
+            Event::Chosen(Action::Manager { learns, .. }) if is_refusal(learns) || learns == HostReport::Restarted => {}
             Event::Chosen(ref action) if action.is_fault() => self.hit(action.host(), holders),
             _ => {}
         }
@@ -88,4 +97,8 @@ impl Exposure {
             self.has_hit = Some(true);
         }
     }
+}
+
+pub(crate) fn is_refusal(report: HostReport) -> bool {
+    matches!(report, HostReport::NotFenced | HostReport::NotConfirmed | HostReport::NoProxy | HostReport::DomainInUse)
 }

@@ -21,6 +21,8 @@ pub struct RunReport {
     pub has_hit_holder: bool,
     /// The faults of the script, by their index, that have hit no such host. A cut must also hit its storage.
     pub missed_events: Vec<u16>,
+    /// The requests of the script, by their index, that the manager has refused. A stopped manager refuses all.
+    pub refused_events: Vec<u16>,
     /// The part of the outcome's `fired` that the script has caused.
     pub scripted: Fired,
     /// How often each timed random fault was due while one of its `hosts` held a lease or ran a VM.
@@ -68,6 +70,7 @@ impl RunReport {
             excused,
             has_hit_holder: false,
             missed_events: Vec::new(),
+            refused_events: Vec::new(),
             scripted: Fired::NONE,
             aimed: Fired::NONE,
             has_fenced: false,

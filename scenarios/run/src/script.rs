@@ -125,7 +125,11 @@ fn run_and_count(cx: &mut Simulation<'_>, index: u16, host: Host) -> Result<(), 
     let actions_before = cx.actions;
     cx.run_sink.note_order(cx.now, &event.command, host);
     let hits_holder = hits_holder(cx, &event.command, host);
+    let refusals_before = cx.run_sink.exposure.refusals;
     let result = carry_out(cx, index, event, host);
+    if cx.run_sink.exposure.refusals > refusals_before {
+        cx.run_sink.exposure.refused_events.insert(index);
+    }
     if let (Ok(()), Some(hits_holder)) = (&result, hits_holder) {
         cx.run_sink.exposure.note_event(index, hits_holder);
     }

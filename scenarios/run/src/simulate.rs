@@ -249,6 +249,7 @@ impl<'a> Simulation<'a> {
             excused: self.world.history().excused().clone(),
             has_hit_holder: self.run_sink.exposure.has_hit_holder(),
             missed_events: self.run_sink.exposure.missed_events(),
+            refused_events: self.run_sink.exposure.refused_events.iter().copied().collect(),
             scripted: self.scripted,
             aimed: self.run_sink.exposure.aimed,
             has_fenced: self.run_sink.exposure.has_fenced,

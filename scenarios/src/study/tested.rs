@@ -69,6 +69,7 @@ enum SpotKind {
     /// Power management lies, but was not used.
     NeverFenced,
     MissedHolder,
+    Refused,
     Limited,
 }
 
@@ -207,6 +208,7 @@ impl Tested {
             | SpotKind::NeverFenced
             | SpotKind::LateEnd
             | SpotKind::MissedHolder
+            | SpotKind::Refused
             | SpotKind::Limited => false,
         };
         let blind_spots = self.blind_spots.iter().filter(|spot| bears_on_limits(spot.kind, scenario)).filter(counts);
@@ -275,7 +277,7 @@ impl Tested {
             SpotKind::NotCalm => !scenario.limits_harm() && !has_random_faults(scenario),
             SpotKind::NeverHappened => spot.runs < self.runs && 2 * spot.runs > self.runs,
             // If no fault at all has hit, another warning says so.
-            SpotKind::MissedHolder => spot.runs == self.runs && self.runs_with_hit > 0,
+            SpotKind::MissedHolder | SpotKind::Refused => spot.runs == self.runs && self.runs_with_hit > 0,
             SpotKind::NeverLost | SpotKind::NeverFenced => spot.runs == self.runs && self.runs_with_hit > 0,
             SpotKind::NeverDrawn | SpotKind::LackedEvent | SpotKind::LackedFault => false,
             SpotKind::LateEnd | SpotKind::Limited => true,
@@ -298,10 +300,18 @@ impl Tested {
             ),
             false => ("ran a VM or held a lease", "failover", "after = \"vm-up\", and the VM's host in `host`"),
         };
+        let refused = self.blind_spots.iter().filter(|spot| spot.kind == SpotKind::Refused && spot.runs == self.runs);
+        let mut hints = refused
+            .take(WARNINGS_MAX)
+            .map(|spot| format!("The manager refused {}", shown(&spot.of)))
+            .collect::<Vec<_>>();
+        if has_random_faults(scenario) || hints.len() < scenario.script.len() {
+            hints.push(format!("To aim an [[event]] at such a host, give it {aim}"));
+        }
+        let hint = hints.join(". ");
         match self.runs_with_hit {
             0 => format!(
-                "No fault hit a host that {holder} in {}, so a {untested} was not tested. To aim an [[event]] at such a \
-                 host, give it {aim}.",
+                "No fault hit a host that {holder} in {}, so a {untested} was not tested. {hint}.",
                 if self.runs == 1 { "this run".to_owned() } else { format!("any of {} runs", self.runs) }
             ),
             hits => format!("A fault hit a host that {holder} in {}.", self.share(hits)),
@@ -332,6 +342,7 @@ impl Tested {
                 format!("in {share}, {of} was still in effect at the end (raise duration under [run])")
             }
             SpotKind::MissedHolder => format!("in {share}, {of} hit no VM, volume or lease"),
+            SpotKind::Refused => format!("in {share}, the manager refused {of}"),
             SpotKind::Limited => format!("in {share}, [limits] suppressed a fault"),
             SpotKind::NotCalm => {
                 format!("in {share}, the consequences of a fault were not over at the end (raise duration under [run])")
@@ -413,6 +424,9 @@ fn spots_of_run(scenario: &Scenario, report: &RunReport) -> Vec<(SpotKind, Strin
     }
     for index in &report.missed_events {
         blind_spots.push((SpotKind::MissedHolder, event(usize::from(*index))));
+    }
+    for index in &report.refused_events {
+        blind_spots.push((SpotKind::Refused, event(usize::from(*index))));
     }
     if report.is_limited {
         blind_spots.push((SpotKind::Limited, String::new()));

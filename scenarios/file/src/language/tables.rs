@@ -81,7 +81,7 @@ pub static SECTIONS: &[Section] = sections! {
         /// How many faults of each kind a run may have.
         "limits": Table("limits"), USUAL, setting(RUNS);
         /// Something that happens once, at a time that you choose.
-        "event": Tables("event", 50_000), NONE, fault(RUNS);
+        "event": Tables("event", 50_000), NONE, fault(RUNS).needs(Need::MeansToFence);
         /// A virtual machine (VM).
         "vm": Tables("vm", VMS_MAX), NONE, setting(RUNS | MACHINES | CLUSTER | POOL);
         /// The manager that starts the VMs.

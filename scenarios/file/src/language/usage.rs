@@ -39,6 +39,8 @@ pub enum Role {
 pub(crate) enum Need {
     /// An event whose effect can end.
     LastingEvent,
+    /// For `fence-host`: power management, and another host that operates it.
+    MeansToFence,
     Vms,
     /// VMs or volumes, whose I/O waits for a lost path.
     QueuedIo,

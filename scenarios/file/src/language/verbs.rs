@@ -509,6 +509,7 @@ const VERBS: &[Verb] = verbs! {
         /// The manager reboots the host, which takes `lasts`.
         "reboot-host": Needed [] {}
         /// A person has power management switch the host off and on. A second time within 180 s is refused.
+        /// Fencing needs `power_management` under `[manager]`, and a second host.
         "fence-host": Needed [] {}
         /// A person has power management switch the host on. The manager concludes nothing from this.
         "switch-on": Needed [] {}

@@ -5,13 +5,15 @@ use super::{lasting, worlds};
 use crate::faults::Fault;
 use crate::language::usage::{BALLOTS, Need, POOL, RUNS, WITH_RESOURCE, WITH_TIME};
 use crate::mount::Mount;
+use crate::origin::is_generated;
 use crate::profile::ProfileName;
-use crate::scenario::{Scenario, client_of};
-use crate::vms::{Resume, StorageKind};
+use crate::scenario::{Command, Scenario, client_of};
+use crate::vms::{Resume, StorageKind, VmCommand};
 use crate::world::Counterpart;
 use crate::world::faults::counterpart;
 use model::checker::faults::PlannedFault;
 use model::checker::plan::Plan;
+use model::manager::PowerManagement;
 use toml::{Table, Value};
 
 /// Why something has no effect. `words.rs` has a sentence for each.
@@ -27,6 +29,8 @@ pub(super) enum Reason {
     OnlyOfHost,
     NotOfVerb,
     NoEnd,
+    NoPowerManagement,
+    NoFenceProxy,
     AnyHost,
     NoVms,
     NoQueuedIo,
@@ -98,6 +102,7 @@ fn unmet(need: Need, scenario: &Scenario, entry: &Entry<'_>) -> Option<Reason> {
     let is_judged = |profile| scenario.judged_profiles().any(|judged| judged == profile);
     let (is_met, reason) = match need {
         Need::LastingEvent => (lasting::has_length(&scenario.script.get(entry.index)?.command), Reason::NoEnd),
+        Need::MeansToFence => return why_not_fenced(scenario, &scenario.script.get(entry.index)?.command),
         Need::Vms => (has_vms, Reason::NoVms),
         Need::FailingIo if has_vms || has_volumes => {
             (scenario.storages.get(entry.index)?.kind != StorageKind::Hard, Reason::HardStorage)
@@ -152,6 +157,17 @@ fn unmet(need: Need, scenario: &Scenario, entry: &Entry<'_>) -> Option<Reason> {
         }
     };
     (!is_met).then_some(reason)
+}
+
+/// Says why the manager refuses a `fence-host` in every run. Generated scenarios test that refusal, too.
+fn why_not_fenced(scenario: &Scenario, command: &Command) -> Option<Reason> {
+    if *command != Command::Vm(VmCommand::Fence) || is_generated(scenario) {
+        return None;
+    }
+    if scenario.manager.power_management == PowerManagement::None {
+        return Some(Reason::NoPowerManagement);
+    }
+    (scenario.hosts.len() < 2).then_some(Reason::NoFenceProxy)
 }
 
 pub(super) fn has_processes(scenario: &Scenario) -> bool {

@@ -39,6 +39,8 @@ fn because(reason: Reason) -> String {
         Reason::OnlyOfHost => "only a [[host]] can set it",
         Reason::NotOfVerb => "such an event does not use it",
         Reason::NoEnd => "such an event is not undone after a time",
+        Reason::NoPowerManagement => "the manager cannot fence (set power_management = \"honest\" under [manager])",
+        Reason::NoFenceProxy => "fencing needs a second host",
         Reason::AnyHost => "this fault happens to all hosts",
         Reason::NoVms => "the file has no [[vm]]",
         Reason::NoQueuedIo => "only the I/O of VMs and volumes is queued, and the file has neither",

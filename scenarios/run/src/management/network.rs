@@ -211,7 +211,9 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasNetwork>, entry: Entry, step: Ne
 }
 
 pub(crate) fn operate(cx: &mut Context<'_, impl HasNetwork>, operation: Operation) {
-    cx.actors.network_mut().pass_to_manager(cx.now, Input::Person(operation));
+    let network = cx.actors.network_mut();
+    network.pass_to_manager(cx.now, Input::Person(operation));
+    cx.run_sink.exposure.refusals += u32::from(network.manager.has_refused(operation));
     deliver_all(cx);
 }
 

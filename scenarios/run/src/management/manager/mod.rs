@@ -13,6 +13,7 @@ mod polls;
 mod pool;
 mod starts;
 
+use crate::exposure::is_refusal;
 use crate::management::manager::beliefs::{Contact, Manager};
 use crate::messages::{Input, Operation, Order, Output, Reply, Timer};
 use model::Instant;
@@ -55,6 +56,14 @@ impl Manager {
             Input::NoAnswer(host, order) => self.on_no_answer(host, order),
             Input::Person(operation) => self.operate(operation),
         }
+    }
+
+    /// Whether the operation that was handled last is a request that the manager will not carry out.
+    pub(crate) fn has_refused(&self, operation: Operation) -> bool {
+        use Operation::*;
+        let is_request = !matches!(operation, Restore { .. } | Restart(_) | Migrate(..) | Reboot(_) | StepClock(_));
+        let says_so = |output: &Output| matches!(*output, Output::Note(_, report) if is_refusal(report));
+        is_request && (self.is_stopped || self.outputs.iter().any(says_so))
     }
 
     fn on_reply(&mut self, host: Host, reply: Reply) {
