@@ -300,17 +300,20 @@ fn advice_on_aiming_needs_an_event_that_was_not_refused() {
 }
 
 #[test]
-fn a_comparison_may_remove_fencing_unless_that_is_the_only_fault() {
-    for (verb, is_tested) in [("power-loss", true), ("switch-on", false)] {
+fn no_setting_wins_by_preventing_an_honest_fence() {
+    let blip = "do = 'cut-link', lasts = '5s'";
+    for (device, before, is_compared, status) in
+        [("honest", blip, false, 0), ("lies", blip, true, 0), ("honest", "do = 'switch-on'", false, 3)]
+    {
         let text = format!(
-            "manager.power_management = 'honest'\n\
-             event = [{{ at = '90s', host = 'A', do = '{verb}' }}, {{ at = '100s', host = 'A', do = 'fence-host' }}]\n{}",
+            "manager.power_management = '{device}'\n\
+             event = [{{ at = '90s', host = 'A', {before} }}, {{ at = '100s', host = 'A', do = 'fence-host' }}]\n{}",
             DB.replace("200s", "10min")
         );
         let folder = desk("unfenced", &text);
         let said = run(&folder, "what-if my.toml --set power_management=none --seeds 2", 0);
-        assert_eq!(said.contains("power_management=none was not tested"), !is_tested, "{said}");
-        run(&folder, "simulate my.toml --set power_management=none --seeds 0..2", if is_tested { 0 } else { 3 });
+        assert_eq!(said.contains("power_management=none was not tested"), !is_compared, "{said}");
+        run(&folder, "simulate my.toml --set power_management=none --seeds 0..2", status);
     }
 }
 

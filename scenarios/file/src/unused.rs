@@ -17,6 +17,7 @@ use crate::scenario::{Command, Scenario};
 use crate::vms::VmCommand;
 use entries::Entry;
 use model::history::Property;
+use model::manager::PowerManagement;
 use reasons::Reason;
 use std::collections::BTreeSet;
 use toml::Table;
@@ -41,7 +42,10 @@ impl Unused {
             Reason::NoKillCommand => original.lvm.groups.iter().any(|group| group.kill_command.is_some()),
             // A setting replaces the hosts' own values. Only the `kill_grace` that follows a watchdog does not.
             Reason::OwnOfHosts => true,
-            Reason::NoPowerManagement | Reason::NoFenceProxy => !self.is_demand,
+            // An honest fence is a power loss, and settings must not win by leaving that out.
+            Reason::NoPowerManagement | Reason::NoFenceProxy => {
+                !self.is_demand && original.manager.power_management != PowerManagement::Honest
+            }
             _ => false,
         }
     }

@@ -21,7 +21,7 @@ pub struct RunReport {
     pub has_hit_holder: bool,
     /// The faults of the script, by their index, that have hit no such host. A cut must also hit its storage.
     pub missed_events: Vec<u16>,
-    /// The requests of the script, by their index, that the manager has refused. A stopped manager refuses all.
+    /// The requests of the script, by their index, that the manager has refused.
     pub refused_events: Vec<u16>,
     /// The part of the outcome's `fired` that the script has caused.
     pub scripted: Fired,
