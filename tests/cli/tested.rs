@@ -269,6 +269,24 @@ fn a_fence_that_cannot_happen_tests_no_limit() {
 }
 
 #[test]
+fn a_fence_that_cannot_happen_adds_only_its_refusal_to_the_run() {
+    let actions = |text: &str| {
+        let mut heard = Heard::default();
+        report(text, &mut heard);
+        heard.events.retain(|(_, event)| matches!(event, Event::Chosen(_)));
+        heard.events
+    };
+    let plain = DB.replace("[run]\n", "[run]\nheal = false\n");
+    let mut fenced = actions(&format!("event = [{{ at = '100s', host = 'A', do = 'fence-host' }}]\n{plain}"));
+    let refusal = Event::Chosen(model::Action::Manager {
+        host: model::setup::Host(0),
+        learns: model::action::HostReport::NoProxy,
+    });
+    fenced.remove(fenced.iter().position(|(_, event)| *event == refusal).expect("the manager refuses"));
+    assert!(fenced == actions(&plain));
+}
+
+#[test]
 fn a_refused_request_is_named() {
     for (device, before, verb, is_refused) in [
         ("none", "host = 'A', do = 'power-loss'", "fence-host", true),
