@@ -18,7 +18,8 @@ use crate::availability::Availability;
 use crate::confidence::clopper_pearson;
 use crate::results::CampaignVerdict;
 use model::history::Property;
-use scenarios::{Judgement, Ruling, Scenario, Tested, Wait, moments, unused};
+use model::manager::PowerManagement;
+use scenarios::{Command, Judgement, Ruling, Scenario, Tested, VmCommand, Wait, moments, unused};
 use serde::Serialize;
 
 /// The invariants behind `restart_within` and `active_within`.
@@ -219,6 +220,13 @@ fn verdict_of(ruling: Ruling) -> CampaignVerdict {
     }
 }
 
+/// Whether the settings spare a host the power loss of a scripted fence, which makes their harm look smaller.
+fn fakes_a_fence(variant: &Scenario, original: &Scenario) -> bool {
+    original.manager.power_management == PowerManagement::Honest
+        && variant.manager.power_management == PowerManagement::Lies
+        && variant.script.iter().any(|event| event.command == Command::Vm(VmCommand::Fence))
+}
+
 impl Column {
     /// Estimates each figure from the harm of one or more runs of the `variant` of the `original` scenario that has
     /// these settings. The caller adds what it knows about the timeouts.
@@ -233,6 +241,9 @@ impl Column {
             if !of_file.contains(&key) && !key.is_side_effect(original) {
                 not_tested.push(key.to_string());
             }
+        }
+        if fakes_a_fence(variant, original) && !runs.iter().any(Harm::has_split_brain) {
+            not_tested.push("fence-host switches no host off, because power management lies.".to_owned());
         }
         let mean = |of: fn(&Harm) -> f64| Estimate::mean(runs.iter().map(of));
         let has_volumes = runs.iter().any(|run| run.has_used_volume);

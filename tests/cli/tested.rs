@@ -336,6 +336,21 @@ fn no_setting_wins_by_preventing_an_honest_fence() {
 }
 
 #[test]
+fn a_lying_device_does_not_win_by_sparing_a_host() {
+    for (lease, words) in [("lease = \"db\"", "power_management=lies was not tested"), ("", "more split brain")] {
+        let text = format!(
+            "manager.power_management = 'honest'\nevent = [{{ at = '100s', host = 'A', do = 'fence-host' }}]\n{}",
+            DB.replace("200s", "10min").replace("lease = \"db\"", lease)
+        );
+        let said = unwrapped(&printed(&leaselab_in(
+            &desk("lying", &text),
+            "what-if my.toml --set power_management=lies --seeds 20",
+        )));
+        assert!(said.contains(words) && !said.contains("lies is best"), "{said}");
+    }
+}
+
+#[test]
 fn what_leaves_a_host_alone_does_not_hit_it() {
     for (event, is_hit) in [
         ("host = 'A', do = 'fence-host'", false),
