@@ -176,6 +176,11 @@ pub struct Column {
     /// Whether hosts do that fencing by themselves, by persistent reservations.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub fences_itself: bool,
+    #[serde(skip)]
+    pub power_management: PowerManagement,
+    /// Whether the script has a `fence-host`.
+    #[serde(skip)]
+    pub has_manual_fence: bool,
     /// The share of the runs in which a host lost its leases.
     pub lost_leases: Estimate,
     /// The same share if the outage of an incident begins at its logged moment. `None`: there is no such outage.
@@ -220,13 +225,6 @@ fn verdict_of(ruling: Ruling) -> CampaignVerdict {
     }
 }
 
-/// Whether the settings spare a host the power loss of a scripted fence, which makes their harm look smaller.
-fn fakes_a_fence(variant: &Scenario, original: &Scenario) -> bool {
-    original.manager.power_management == PowerManagement::Honest
-        && variant.manager.power_management == PowerManagement::Lies
-        && variant.script.iter().any(|event| event.command == Command::Vm(VmCommand::Fence))
-}
-
 impl Column {
     /// Estimates each figure from the harm of one or more runs of the `variant` of the `original` scenario that has
     /// these settings. The caller adds what it knows about the timeouts.
@@ -241,9 +239,6 @@ impl Column {
             if !of_file.contains(&key) && !key.is_side_effect(original) {
                 not_tested.push(key.to_string());
             }
-        }
-        if fakes_a_fence(variant, original) && !runs.iter().any(Harm::has_split_brain) {
-            not_tested.push("fence-host switches no host off, because power management lies.".to_owned());
         }
         let mean = |of: fn(&Harm) -> f64| Estimate::mean(runs.iter().map(of));
         let has_volumes = runs.iter().any(|run| run.has_used_volume);
@@ -266,6 +261,8 @@ impl Column {
             adoption_fails: false,
             needs_fencing: false,
             fences_itself: false,
+            power_management: variant.manager.power_management,
+            has_manual_fence: variant.script.iter().any(|event| event.command == Command::Vm(VmCommand::Fence)),
             lost_leases: Estimate::lost_leases(runs),
             lost_leases_at_logged_moment: None,
             killed: mean(|run| run.killed as f64),

@@ -23,7 +23,9 @@ use reports::account::{Harm, harm};
 use reports::what_if::{Column, Comparison, Differences, Estimate, Recommendation};
 use scenarios::moments::LENGTH_KEY;
 use scenarios::origin::is_own;
-use scenarios::{Case, Experiment, ProfileName, RunKind, Runner, Scenario, Settings, with_harm_of_witness};
+use scenarios::{
+    Case, Experiment, ProfileName, RunKind, Runner, Scenario, Settings, Unused, unused, with_harm_of_witness,
+};
 use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -234,6 +236,14 @@ impl<'a> Work<'a> {
         warnings.min().map(|(_, warning)| warning)
     }
 
+    /// Says what has no effect in the file. For `fence-host`, that depends on the choices.
+    fn without_effect(&self) -> Vec<String> {
+        let of_file = unused(self.scenario).into_iter().filter(|key| !key.is_impossible_fence());
+        let is_common = |key: &Unused| self.variants.iter().all(|variant| unused(variant).contains(key));
+        let fences = unused(&self.variants[0]).into_iter().filter(|key| key.is_impossible_fence() && is_common(key));
+        of_file.chain(fences).map(|key| key.to_string()).collect()
+    }
+
     /// Returns the comparison before any run.
     fn empty_comparison(&self) -> Comparison {
         let Work { arguments, scenario, variants, advice, .. } = self;
@@ -262,7 +272,7 @@ impl<'a> Work<'a> {
             warnings: of_timeouts
                 .chain(refused)
                 .chain(self.warnings_of_hazards())
-                .chain(scenario.without_effect())
+                .chain(self.without_effect())
                 .chain(advice::of_servers(scenario))
                 .chain(nfs::warnings(&self.choices, variants))
                 .chain(words::drawn(&self.choices))

@@ -318,35 +318,17 @@ fn advice_on_aiming_needs_an_event_that_was_not_refused() {
 }
 
 #[test]
-fn no_setting_wins_by_preventing_an_honest_fence() {
-    let blip = "do = 'cut-link', lasts = '5s'";
-    for (device, before, is_compared, status) in
-        [("honest", blip, false, 0), ("lies", blip, true, 0), ("honest", "do = 'switch-on'", false, 3)]
-    {
+fn removing_the_device_leaves_a_file_untested_only_if_the_fence_is_its_sole_fault() {
+    for (before, status) in [("do = 'cut-link', lasts = '5s'", 0), ("do = 'switch-on'", 3)] {
         let text = format!(
-            "manager.power_management = '{device}'\n\
+            "manager.power_management = 'honest'\n\
              event = [{{ at = '90s', host = 'A', {before} }}, {{ at = '100s', host = 'A', do = 'fence-host' }}]\n{}",
             DB.replace("200s", "10min")
         );
         let folder = desk("unfenced", &text);
         let said = run(&folder, "what-if my.toml --set power_management=none --seeds 2", 0);
-        assert_eq!(said.contains("power_management=none was not tested"), !is_compared, "{said}");
+        assert_eq!(said.contains("power_management=none was not tested"), status == 3, "{said}");
         run(&folder, "simulate my.toml --set power_management=none --seeds 0..2", status);
-    }
-}
-
-#[test]
-fn a_lying_device_does_not_win_by_sparing_a_host() {
-    for (lease, words) in [("lease = \"db\"", "power_management=lies was not tested"), ("", "more split brain")] {
-        let text = format!(
-            "manager.power_management = 'honest'\nevent = [{{ at = '100s', host = 'A', do = 'fence-host' }}]\n{}",
-            DB.replace("200s", "10min").replace("lease = \"db\"", lease)
-        );
-        let said = unwrapped(&printed(&leaselab_in(
-            &desk("lying", &text),
-            "what-if my.toml --set power_management=lies --seeds 20",
-        )));
-        assert!(said.contains(words) && !said.contains("lies is best"), "{said}");
     }
 }
 

@@ -184,3 +184,57 @@ fn a_rare_split_brain_keeps_a_setting_from_being_best_or_advised() {
     let text = unwrapped(&stdout(&leaselab_in(&folder("pairs-split-brain"), &command)));
     assert!(text.contains("it had more split brain") && !text.contains("No run had"), "{text}");
 }
+
+const LEASED: &str = "{ on = 'A', lease = 'R1' }";
+const BLIP: &str = "{ at = '100s', host = 'A', do = 'cut-link', lasts = '5s' }";
+const FENCE: &str = "{ at = '3min', host = 'A', do = 'fence-host' }";
+
+/// Compares two values of `power_management` in a file whose `own` value may be a third.
+fn devices(folder: &Path, own: &str, vm: &str, events: &[&str], [one, other]: [&str; 2]) -> Value {
+    let text = format!(
+        "run = {{ profile = 'sanlock_3_8_5', duration = '15min' }}\nmanager.power_management = '{own}'\n\
+         vm = [{vm}]\nevent = [{}]",
+        events.join(", ")
+    );
+    std::fs::write(folder.join("my.toml"), text).expect("it can be written");
+    let found =
+        what_if(folder, &format!("my.toml --set power_management={one} --set power_management={other} --seeds 12"));
+    assert!(columns(&found, "not_tested").iter().all(|it| list(it).is_empty()), "{found}");
+    found
+}
+
+#[test]
+fn no_device_wins_by_leaving_a_fenced_host_running() {
+    let folder = folder("what-if-spared");
+    for own in ["none", "honest", "lies"] {
+        for pair @ [marked, _] in [["lies", "honest"], ["none", "honest"], ["lies", "none"]] {
+            let found = devices(&folder, own, LEASED, &[BLIP, FENCE], pair);
+            let clause = format!("; with power_management={marked}, fencing switches no host off");
+            assert!(found["best"].is_null() && found["answer"].to_string().contains(&clause), "{own}: {found}");
+        }
+    }
+    // Here the manager fences by itself.
+    let cut = "{ at = '6min', host = 'A', do = 'cut-link', lasts = '4min' }";
+    assert_eq!(devices(&folder, "lies", LEASED, &[cut], ["honest", "lies"])["best"], Value::Null);
+    assert_eq!(devices(&folder, "lies", LEASED, &[cut], ["honest", "none"])["best"], "power_management=none");
+}
+
+#[test]
+fn a_device_that_cannot_fence_can_still_lose() {
+    let (folder, crash) =
+        (folder("what-if-unfenced"), "{ at = '100s', host = 'A', do = 'power-loss', lasts = '8min' }");
+    for (before, pair) in [(BLIP, ["honest", "lies"]), (BLIP, ["none", "lies"]), (crash, ["honest", "none"])] {
+        let found = devices(&folder, "honest", "{ on = 'A' }", &[before, FENCE], pair);
+        assert_eq!(found["best"], format!("power_management={}", pair[0]), "{found}");
+    }
+}
+
+#[test]
+fn a_device_that_all_choices_share_marks_no_choice() {
+    let folder = folder("what-if-one-device");
+    for (own, shared) in [("none", "honest"), ("honest", "none"), ("none", "none"), ("honest", "lies")] {
+        let found = devices(&folder, own, LEASED, &[BLIP, FENCE], [shared, &format!("{shared},io_timeout=12")]);
+        assert!(!found["answer"].to_string().contains("fencing"), "{found}");
+        assert_eq!(found["warnings"].to_string().contains("fence-host has no effect"), shared == "none", "{found}");
+    }
+}

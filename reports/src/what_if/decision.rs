@@ -3,6 +3,7 @@
 use super::pairs::Kind;
 use super::{Column, Comparison};
 use crate::results::CampaignVerdict::Holds;
+use model::manager::PowerManagement;
 
 /// Why columns were ruled out.
 enum Reason {
@@ -22,7 +23,7 @@ pub(super) enum Decision {
 }
 
 /// The columns that were not ruled out, by their indices, and the first reason that ruled one out. A column that was
-/// not tested can lose, but rules out no other.
+/// not tested or cannot fence can lose, but rules out no other.
 struct Contest<'a> {
     comparison: &'a Comparison,
     left: Vec<usize>,
@@ -36,7 +37,8 @@ struct Contest<'a> {
 impl Contest<'_> {
     /// Returns the columns that may still be the best.
     fn candidates(&self) -> impl Iterator<Item = usize> {
-        self.left.iter().copied().filter(|index| self.comparison.columns[*index].is_tested())
+        let is_candidate = |column: &Column| column.is_tested() && !self.comparison.cannot_fence(column);
+        self.left.iter().copied().filter(move |index| is_candidate(&self.comparison.columns[*index]))
     }
 
     /// Keeps the columns that are `good`, unless no candidate is.
@@ -237,6 +239,17 @@ impl Comparison {
     /// unless the scenario kills lvmlockd and then needs it.
     pub(super) fn adopts_in_vain(&self, column: &Column) -> bool {
         column.adoption_fails && self.columns.iter().any(|other| !other.adoption_fails)
+    }
+
+    /// Whether a column may have less harm than another only because fencing leaves its hosts running. Doing without
+    /// power management is a fair choice, unless that skips a `fence-host`. A device that lies never is.
+    pub(super) fn cannot_fence(&self, column: &Column) -> bool {
+        let mut devices = self.columns.iter().map(|other| other.power_management);
+        match column.power_management {
+            PowerManagement::Honest => false,
+            PowerManagement::None => column.has_manual_fence && devices.any(|it| it == PowerManagement::Honest),
+            PowerManagement::Lies => devices.any(|it| it != PowerManagement::Lies),
+        }
     }
 
     /// Whether hosts fail to join with the settings of a column: clearly more often than with others, or in each run.

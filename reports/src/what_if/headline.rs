@@ -20,6 +20,7 @@ impl Comparison {
             (self.gives_up_timeout(column) && column.fences_itself, "relies on fencing"),
             (self.gives_up_timeout(column), "needs fencing"),
             (self.has_more_split_brain(column), "more split brain"),
+            (self.cannot_fence(column), "cannot fence"),
             (self.winner() == Some(index) && column.lost_leases.value >= 1.0, "least bad"),
             (self.winner() == Some(index), "best"),
         ];
@@ -47,6 +48,11 @@ impl Comparison {
         }
         if let Some((column, hazard)) = self.columns.iter().find_map(|column| Some((column, column.hazard?))) {
             answer += &format!("; with {}, {hazard}", column.name_within());
+        }
+        let unfenced = self.columns.iter().filter(|column| column.is_tested() && self.cannot_fence(column));
+        let unfenced = unfenced.map(Column::name_within).collect::<Vec<_>>();
+        if !unfenced.is_empty() {
+            answer += &format!("; with {}, fencing switches no host off", unfenced.join(" and "));
         }
         // That hosts cannot join is a result of the runs.
         let untested = self.columns.iter().filter(|column| !column.is_tested() && !self.keeps_hosts_out(column));
@@ -160,6 +166,9 @@ impl Comparison {
         }
         if self.columns.iter().any(|column| self.adopts_in_vain(column)) {
             sentences.push("Adoption means that a new lvmlockd takes over the locks of one that has crashed.");
+        }
+        if self.columns.iter().any(|column| self.cannot_fence(column)) {
+            sentences.push("A setting that cannot fence is never best, even if that reduces harm or passes the gate.");
         }
         if self.columns.iter().any(|column| self.gives_up_timeout(column)) {
             sentences.push("Fencing means cutting a host off from the storage.");

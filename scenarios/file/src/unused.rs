@@ -17,7 +17,6 @@ use crate::scenario::{Command, Scenario};
 use crate::vms::VmCommand;
 use entries::Entry;
 use model::history::Property;
-use model::manager::PowerManagement;
 use reasons::Reason;
 use std::collections::BTreeSet;
 use toml::Table;
@@ -42,12 +41,14 @@ impl Unused {
             Reason::NoKillCommand => original.lvm.groups.iter().any(|group| group.kill_command.is_some()),
             // A setting replaces the hosts' own values. Only the `kill_grace` that follows a watchdog does not.
             Reason::OwnOfHosts => true,
-            // An honest fence is a power loss, and settings must not win by leaving that out.
-            Reason::NoPowerManagement | Reason::NoFenceProxy => {
-                !self.is_demand && original.manager.power_management != PowerManagement::Honest
-            }
-            _ => false,
+            _ => self.is_impossible_fence() && !self.is_demand,
         }
+    }
+
+    /// Whether the key is a `fence-host` that the manager refuses in every run.
+    #[doc(hidden)]
+    pub fn is_impossible_fence(&self) -> bool {
+        matches!(self.reason, Reason::NoPowerManagement | Reason::NoFenceProxy)
     }
 }
 
