@@ -2,6 +2,7 @@
 //! compares the harm: lost leases, killed machines, resets and downtime. The recommended io_timeout comes from the
 //! crate `tune`.
 
+mod fencing;
 mod hazards;
 mod nfs;
 mod present;
@@ -236,14 +237,6 @@ impl<'a> Work<'a> {
         warnings.min().map(|(_, warning)| warning)
     }
 
-    /// Says what has no effect in the file. For `fence-host`, that depends on the choices.
-    fn without_effect(&self) -> Vec<String> {
-        let of_file = unused(self.scenario).into_iter().filter(|key| !key.is_impossible_fence());
-        let is_common = |key: &Unused| self.variants.iter().all(|variant| unused(variant).contains(key));
-        let fences = unused(&self.variants[0]).into_iter().filter(|key| key.is_impossible_fence() && is_common(key));
-        of_file.chain(fences).map(|key| key.to_string()).collect()
-    }
-
     /// Returns the comparison before any run.
     fn empty_comparison(&self) -> Comparison {
         let Work { arguments, scenario, variants, advice, .. } = self;
@@ -272,7 +265,8 @@ impl<'a> Work<'a> {
             warnings: of_timeouts
                 .chain(refused)
                 .chain(self.warnings_of_hazards())
-                .chain(self.without_effect())
+                .chain(unused(scenario).iter().filter(|key| !key.is_impossible_fence()).map(Unused::to_string))
+                .chain(self.warnings_of_fencing())
                 .chain(advice::of_servers(scenario))
                 .chain(nfs::warnings(&self.choices, variants))
                 .chain(words::drawn(&self.choices))

@@ -187,6 +187,8 @@ fn a_rare_split_brain_keeps_a_setting_from_being_best_or_advised() {
 
 const LEASED: &str = "{ on = 'A', lease = 'R1' }";
 const BLIP: &str = "{ at = '100s', host = 'A', do = 'cut-link', lasts = '5s' }";
+const OUTAGE: &str = "{ at = '6min', host = 'A', do = 'cut', lasts = '100s' }";
+const FENCE_OF_IDLE_HOST: &str = "{ at = '3min', host = 'C', do = 'fence-host' }";
 const FENCE: &str = "{ at = '3min', host = 'A', do = 'fence-host' }";
 
 /// Compares two values of `power_management` in a file whose `own` value may be a third.
@@ -203,14 +205,25 @@ fn devices(folder: &Path, own: &str, vm: &str, events: &[&str], [one, other]: [&
     found
 }
 
+#[track_caller]
+fn assert_warns_of(found: &Value, devices: &[&str]) {
+    for (device, words) in [("none", "fence-host has no effect"), ("lies", "leaves the host running")] {
+        assert_eq!(found["warnings"].to_string().contains(words), devices.contains(&device), "{found}");
+    }
+}
+
 #[test]
 fn no_device_wins_by_leaving_a_fenced_host_running() {
     let folder = folder("what-if-spared");
     for own in ["none", "honest", "lies"] {
-        for pair @ [marked, _] in [["lies", "honest"], ["none", "honest"], ["lies", "none"]] {
+        for (pair, caveat) in [
+            (["lies", "honest"], "but its power management lies"),
+            (["none", "honest"], "but skips fence-host"),
+            (["lies", "none"], "No setting is clearly better"),
+        ] {
             let found = devices(&folder, own, LEASED, &[BLIP, FENCE], pair);
-            let clause = format!("; with power_management={marked}, fencing switches no host off");
-            assert!(found["best"].is_null() && found["answer"].to_string().contains(&clause), "{own}: {found}");
+            assert!(found["best"].is_null() && found["answer"].to_string().contains(caveat), "{own}: {found}");
+            assert_warns_of(&found, &pair);
         }
     }
     // Here the manager fences by itself.
@@ -230,11 +243,19 @@ fn a_device_that_cannot_fence_can_still_lose() {
 }
 
 #[test]
+fn a_device_that_can_fence_does_not_win_with_more_kills() {
+    let pair = ["none,io_timeout=20", "honest"];
+    let found = devices(&folder("what-if-fence-kills"), "none", LEASED, &[FENCE_OF_IDLE_HOST, OUTAGE], pair);
+    assert!(found["best"].is_null() && found["answer"].to_string().contains("=20 kills no VMs, but"), "{found}");
+}
+
+#[test]
 fn a_device_that_all_choices_share_marks_no_choice() {
     let folder = folder("what-if-one-device");
     for (own, shared) in [("none", "honest"), ("honest", "none"), ("none", "none"), ("honest", "lies")] {
-        let found = devices(&folder, own, LEASED, &[BLIP, FENCE], [shared, &format!("{shared},io_timeout=12")]);
-        assert!(!found["answer"].to_string().contains("fencing"), "{found}");
-        assert_eq!(found["warnings"].to_string().contains("fence-host has no effect"), shared == "none", "{found}");
+        let longer = format!("{shared},io_timeout=20");
+        let found = devices(&folder, own, LEASED, &[FENCE_OF_IDLE_HOST, OUTAGE], [shared, &longer]);
+        assert_eq!(found["best"], format!("power_management={longer}"), "{found}");
+        assert_warns_of(&found, &[shared]);
     }
 }

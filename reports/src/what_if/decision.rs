@@ -23,7 +23,7 @@ pub(super) enum Decision {
 }
 
 /// The columns that were not ruled out, by their indices, and the first reason that ruled one out. A column that was
-/// not tested or cannot fence can lose, but rules out no other.
+/// not tested can lose, but rules out no other.
 struct Contest<'a> {
     comparison: &'a Comparison,
     left: Vec<usize>,
@@ -37,8 +37,7 @@ struct Contest<'a> {
 impl Contest<'_> {
     /// Returns the columns that may still be the best.
     fn candidates(&self) -> impl Iterator<Item = usize> {
-        let is_candidate = |column: &Column| column.is_tested() && !self.comparison.cannot_fence(column);
-        self.left.iter().copied().filter(move |index| is_candidate(&self.comparison.columns[*index]))
+        self.left.iter().copied().filter(|index| self.comparison.columns[*index].is_tested())
     }
 
     /// Keeps the columns that are `good`, unless no candidate is.
@@ -148,9 +147,13 @@ impl Comparison {
         if contest.left.windows(2).any(|pair| columns[pair[0]].is_caw != columns[pair[1]].is_caw) && !self.is_incident {
             return Decision::Open;
         }
-        // Of those that no figure tells apart, the one with the shortest median downtime comes first.
+        // Of those that no figure tells apart, one that can fence comes first, and then the shortest median downtime.
         let downtime = |index: &usize| columns[*index].downtime_median_seconds.map_or(0.0, |median| median.value);
-        let Some(best) = contest.candidates().min_by(|one, two| downtime(one).total_cmp(&downtime(two))) else {
+        let cannot_fence = |index: &usize| self.cannot_fence(&columns[*index]);
+        let order = |one: &usize, two: &usize| {
+            cannot_fence(one).cmp(&cannot_fence(two)).then(downtime(one).total_cmp(&downtime(two)))
+        };
+        let Some(best) = contest.candidates().min_by(order) else {
             return Decision::Open;
         };
         if self.has_more_split_brain(&columns[best]) {
@@ -225,9 +228,11 @@ impl Comparison {
     }
 
     /// Returns the index of the best column. `None`: none is clearly better, or none would have helped in the incident.
-    /// Leases without a timeout never win against those with one: their price shows only when a host dies.
+    /// Leases without a timeout never win against those with one: their price shows only when a host dies. Nor does
+    /// a column that cannot fence.
     pub fn winner(&self) -> Option<usize> {
-        self.best().map(|(index, _)| index).filter(|index| !self.gives_up_timeout(&self.columns[*index]))
+        let has_hidden_price = |column| self.gives_up_timeout(column) || self.cannot_fence(column);
+        self.best().map(|(index, _)| index).filter(|index| !has_hidden_price(&self.columns[*index]))
     }
 
     /// Whether the leases of a column have no timeout, while those of another column have one.

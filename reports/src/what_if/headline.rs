@@ -3,6 +3,7 @@
 use super::decision::Decision;
 use super::{Column, Comparison};
 use crate::results::CampaignVerdict::{Holds, NotExercised, Violated};
+use model::manager::PowerManagement;
 use text::number::counted;
 
 impl Comparison {
@@ -49,11 +50,6 @@ impl Comparison {
         if let Some((column, hazard)) = self.columns.iter().find_map(|column| Some((column, column.hazard?))) {
             answer += &format!("; with {}, {hazard}", column.name_within());
         }
-        let unfenced = self.columns.iter().filter(|column| column.is_tested() && self.cannot_fence(column));
-        let unfenced = unfenced.map(Column::name_within).collect::<Vec<_>>();
-        if !unfenced.is_empty() {
-            answer += &format!("; with {}, fencing switches no host off", unfenced.join(" and "));
-        }
         // That hosts cannot join is a result of the runs.
         let untested = self.columns.iter().filter(|column| !column.is_tested() && !self.keeps_hosts_out(column));
         let untested = untested.collect::<Vec<_>>();
@@ -83,7 +79,12 @@ impl Comparison {
         let things = self.things();
         let was_lucky = |column: &Column| column.lost_leases_at_logged_moment.is_some_and(|lost| lost.value == 0.0);
         let dangerous = self.columns.iter().find(|column| column.can_reset_hosts);
-        match (self.best(), dangerous) {
+        let caveat = match self.leader_that_cannot_fence().map(|column| column.power_management) {
+            Some(PowerManagement::Lies) => ", but its power management lies",
+            Some(_) => ", but skips fence-host",
+            None => "",
+        };
+        match (self.best().map(|(index, reason)| (index, reason + caveat)), dangerous) {
             (Some((index, reason)), None) => format!("{} {reason}", self.columns[index].name()),
             (Some((index, reason)), Some(other)) => {
                 format!("{} {reason}; {} can reset hosts", self.columns[index].name(), other.name_within())
@@ -115,6 +116,10 @@ impl Comparison {
             }
             (None, None) => format!("None of these settings would have saved the {things}"),
         }
+    }
+
+    fn leader_that_cannot_fence(&self) -> Option<&Column> {
+        self.best().map(|(index, _)| &self.columns[index]).filter(|column| self.cannot_fence(column))
     }
 
     /// Explains the mark "can reset hosts". `None`: no column has it.
@@ -167,9 +172,6 @@ impl Comparison {
         if self.columns.iter().any(|column| self.adopts_in_vain(column)) {
             sentences.push("Adoption means that a new lvmlockd takes over the locks of one that has crashed.");
         }
-        if self.columns.iter().any(|column| self.cannot_fence(column)) {
-            sentences.push("A setting that cannot fence is never best, even if that reduces harm or passes the gate.");
-        }
         if self.columns.iter().any(|column| self.gives_up_timeout(column)) {
             sentences.push("Fencing means cutting a host off from the storage.");
         }
@@ -191,7 +193,12 @@ impl Comparison {
                     best.settings
                 )
             }
-            (None, None) => "Do not choose a setting from these runs alone: none is clearly the best.".to_owned(),
+            (None, None) if self.leader_that_cannot_fence().is_some() => {
+                "Do not choose a setting from these runs: one that cannot fence may do less harm, and pass the gate, \
+                 only because the fenced host keeps running."
+                    .to_owned()
+            }
+            (None, None) => "Do not choose from these runs alone: no setting is clearly the best.".to_owned(),
         };
         for column in self.columns.iter().filter(|column| !column.is_present() && self.has_more_split_brain(column)) {
             text += &format!(" These runs speak against {}: it had more split brain.", column.settings);

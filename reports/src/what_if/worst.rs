@@ -50,7 +50,9 @@ impl Comparison {
 
     /// Whether a setting is dangerous, was not tested, or did more harm than downtime.
     pub fn needs_care(&self) -> bool {
-        let is_doubtful = |column: &Column| column.watchdog_too_short || column.is_hazardous() || !column.is_tested();
+        let is_doubtful = |column: &Column| {
+            column.watchdog_too_short || column.is_hazardous() || !column.is_tested() || self.cannot_fence(column)
+        };
         self.danger().is_some() || self.worst_damage().is_some() || self.columns.iter().any(is_doubtful)
     }
 
