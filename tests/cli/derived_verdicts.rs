@@ -250,10 +250,10 @@ fn a_split_brain_that_only_the_test_of_recovery_causes_qualifies_the_verdict() {
 
 #[test]
 fn only_fencing_by_an_honest_device_is_searched_as_a_power_loss() {
-    for (device, status) in [("lies", 1), ("honest", 0), ("none", 3)] {
+    for (device, crashes, status) in [("lies", 0, 1), ("honest", 1, 0), ("honest", 0, 3), ("none", 1, 3)] {
         let text = format!(
             "run.profile = 'sanlock_3_8_5'\nmanager.power_management = '{device}'\nvm = [{{ on = 'A' }}]\n\
-             event = [{{ at = '3min', host = 'A', do = 'fence-host' }}]"
+             limits.crashes = {crashes}\nevent = [{{ at = '3min', host = 'A', do = 'fence-host' }}]"
         );
         let checked = Checked::of(&with_file("verdicts-fence", &text), "my.toml");
         assert_eq!(checked.status, status, "{}", checked.text);

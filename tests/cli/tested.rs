@@ -253,13 +253,14 @@ fn a_key_without_effect_is_named() {
 
 #[test]
 fn a_fence_that_cannot_happen_tests_no_limit() {
-    for (hosts, device, words) in [
-        (2, "none", "fence-host has no effect here, because the manager cannot fence"),
-        (1, "honest", "fence-host has no effect here, because fencing needs a second host"),
-        (2, "honest", "db was down for longer"),
+    for (key, device, words) in [
+        ("", "none", "fence-host has no effect here, because the manager cannot fence"),
+        ("cluster.hosts = 1", "honest", "fence-host has no effect here, because fencing needs a second host"),
+        ("limits.crashes = 0", "honest", "counts as a crash, and [limits] allows none"),
+        ("cluster.hosts = 2\nlimits.crashes = 1", "honest", "db was down for longer"),
     ] {
         let text = format!(
-            "cluster.hosts = {hosts}\nmanager.power_management = '{device}'\nexpect.max_downtime = '10s'\n\
+            "{key}\nmanager.power_management = '{device}'\nexpect.max_downtime = '10s'\n\
              event = [{{ at = '100s', host = 'A', do = 'fence-host' }}]\n{DB}"
         );
         let output = leaselab_in(&desk("fence", &text), "gate my.toml --quick FEW");

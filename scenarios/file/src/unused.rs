@@ -45,10 +45,10 @@ impl Unused {
         }
     }
 
-    /// Whether the key is a `fence-host` that the manager refuses in every run.
+    /// Whether the key is a `fence-host` that fails in every run.
     #[doc(hidden)]
     pub fn is_impossible_fence(&self) -> bool {
-        matches!(self.reason, Reason::NoPowerManagement | Reason::NoFenceProxy)
+        self.reason.prevents_fencing()
     }
 }
 
@@ -123,7 +123,7 @@ fn is_demand(scenario: &Scenario, entry: &Entry<'_>, reason: Reason) -> bool {
         // The file itself has replaced the key, or switched off what it is about.
         (_, Reason::OtherProfile(_) | Reason::OwnOfHosts | Reason::NoRecovery) => false,
         // Beside another fault, a failed attempt to fence can be what the file is meant to test.
-        (_, Reason::NoPowerManagement | Reason::NoFenceProxy) => {
+        _ if reason.prevents_fencing() => {
             let is_fence = |command: &Command| *command == Command::Vm(VmCommand::Fence);
             scenario.script.iter().all(|event| is_fence(&event.command) || is_repair(&event.command))
                 && scenario.faults.iter().all(|(_, wish)| wish.is_none())

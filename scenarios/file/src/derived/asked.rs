@@ -143,7 +143,9 @@ impl Asked {
                         // A world fences only a silent host, and a device that lies leaves that host running.
                         PowerManagement::Lies => Fault::CutLink,
                     };
-                    asked.add(fault, Range::exactly(u64::MAX), Some(index), Area::Any);
+                    if limit(scenario, fault) > 0 {
+                        asked.add(fault, Range::exactly(u64::MAX), Some(index), Area::Any);
+                    }
                 }
                 _ if event.command.fault().is_some_and(|fault| limit(scenario, fault) == 0) => {}
                 Command::Fault(Fault::SlowIo) => asked.add(

@@ -13,6 +13,7 @@ use crate::world::Counterpart;
 use crate::world::faults::counterpart;
 use model::checker::faults::PlannedFault;
 use model::checker::plan::Plan;
+use model::limits::Budget;
 use model::manager::PowerManagement;
 use toml::{Table, Value};
 
@@ -31,6 +32,7 @@ pub(super) enum Reason {
     NoEnd,
     NoPowerManagement,
     NoFenceProxy,
+    NoCrashAllowed,
     AnyHost,
     NoVms,
     NoQueuedIo,
@@ -159,15 +161,23 @@ fn unmet(need: Need, scenario: &Scenario, entry: &Entry<'_>) -> Option<Reason> {
     (!is_met).then_some(reason)
 }
 
-/// Says why the manager refuses a `fence-host` in every run. Generated scenarios test that refusal, too.
+impl Reason {
+    pub(super) fn prevents_fencing(self) -> bool {
+        matches!(self, Reason::NoPowerManagement | Reason::NoFenceProxy | Reason::NoCrashAllowed)
+    }
+}
+
+/// Says why a `fence-host` fails in every run. Generated scenarios test that failure, too.
 fn why_not_fenced(scenario: &Scenario, command: &Command) -> Option<Reason> {
     if *command != Command::Vm(VmCommand::Fence) || is_generated(scenario) {
         return None;
     }
-    if scenario.manager.power_management == PowerManagement::None {
-        return Some(Reason::NoPowerManagement);
+    match scenario.manager.power_management {
+        PowerManagement::None => Some(Reason::NoPowerManagement),
+        _ if scenario.hosts.len() < 2 => Some(Reason::NoFenceProxy),
+        PowerManagement::Honest if scenario.limits.contains(&(Budget::Crashes, 0)) => Some(Reason::NoCrashAllowed),
+        _ => None,
     }
-    (scenario.hosts.len() < 2).then_some(Reason::NoFenceProxy)
 }
 
 pub(super) fn has_processes(scenario: &Scenario) -> bool {

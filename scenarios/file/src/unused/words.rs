@@ -41,6 +41,7 @@ fn because(reason: Reason) -> String {
         Reason::NoEnd => "such an event is not undone after a time",
         Reason::NoPowerManagement => "the manager cannot fence (set power_management = \"honest\" under [manager])",
         Reason::NoFenceProxy => "fencing needs a second host",
+        Reason::NoCrashAllowed => "switching a host off counts as a crash, and [limits] allows none",
         Reason::AnyHost => "this fault happens to all hosts",
         Reason::NoVms => "the file has no [[vm]]",
         Reason::NoQueuedIo => "only the I/O of VMs and volumes is queued, and the file has neither",
