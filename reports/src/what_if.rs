@@ -18,8 +18,7 @@ use crate::availability::Availability;
 use crate::confidence::clopper_pearson;
 use crate::results::CampaignVerdict;
 use model::history::Property;
-use model::manager::PowerManagement;
-use scenarios::{Command, Judgement, Ruling, Scenario, Tested, VmCommand, Wait, moments, unused};
+use scenarios::{Judgement, Ruling, Scenario, Tested, Wait, moments, unused};
 use serde::Serialize;
 
 /// The invariants behind `restart_within` and `active_within`.
@@ -176,11 +175,9 @@ pub struct Column {
     /// Whether hosts do that fencing by themselves, by persistent reservations.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub fences_itself: bool,
-    #[serde(skip)]
-    pub power_management: PowerManagement,
-    /// Whether the script has a `fence-host`.
-    #[serde(skip)]
-    pub has_manual_fence: bool,
+    /// Whether its harm may be smaller only because power management leaves a fenced host running.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub cannot_fence: bool,
     /// The share of the runs in which a host lost its leases.
     pub lost_leases: Estimate,
     /// The same share if the outage of an incident begins at its logged moment. `None`: there is no such outage.
@@ -261,8 +258,7 @@ impl Column {
             adoption_fails: false,
             needs_fencing: false,
             fences_itself: false,
-            power_management: variant.manager.power_management,
-            has_manual_fence: variant.script.iter().any(|event| event.command == Command::Vm(VmCommand::Fence)),
+            cannot_fence: false,
             lost_leases: Estimate::lost_leases(runs),
             lost_leases_at_logged_moment: None,
             killed: mean(|run| run.killed as f64),

@@ -217,8 +217,8 @@ fn no_device_wins_by_leaving_a_fenced_host_running() {
     let folder = folder("what-if-spared");
     for own in ["none", "honest", "lies"] {
         for (pair, caveat) in [
-            (["lies", "honest"], "but its power management lies"),
-            (["none", "honest"], "but skips fence-host"),
+            (["lies", "honest"], "=lies has no downtime, but cannot fence"),
+            (["none", "honest"], "=none has no downtime, but cannot fence"),
             (["lies", "none"], "No setting is clearly better"),
         ] {
             let found = devices(&folder, own, LEASED, &[BLIP, FENCE], pair);
@@ -237,7 +237,7 @@ fn a_device_that_cannot_fence_can_still_lose() {
     let (folder, crash) =
         (folder("what-if-unfenced"), "{ at = '100s', host = 'A', do = 'power-loss', lasts = '8min' }");
     for (before, pair) in [(BLIP, ["honest", "lies"]), (BLIP, ["none", "lies"]), (crash, ["honest", "none"])] {
-        let found = devices(&folder, "honest", "{ on = 'A' }", &[before, FENCE], pair);
+        let found = devices(&folder, "lies", "{ on = 'A' }", &[before, FENCE], pair);
         assert_eq!(found["best"], format!("power_management={}", pair[0]), "{found}");
     }
 }
@@ -250,12 +250,27 @@ fn a_device_that_can_fence_does_not_win_with_more_kills() {
 }
 
 #[test]
-fn a_device_that_all_choices_share_marks_no_choice() {
+fn the_downtime_of_a_fence_costs_no_setting_its_win() {
+    let fence = "{ at = '10min', host = 'A', do = 'fence-host' }";
+    let three = ["none,io_timeout=20", "honest,io_timeout=20 --set io_timeout=10"];
+    let found = devices(&folder("what-if-fence-downtime"), "honest", LEASED, &[OUTAGE, fence], three);
+    assert_eq!(found["best"], "power_management=honest,io_timeout=20", "{found}");
+}
+
+#[test]
+fn a_device_that_all_choices_share_is_marked_only_if_it_skips_the_fence_of_the_file() {
     let folder = folder("what-if-one-device");
-    for (own, shared) in [("none", "honest"), ("honest", "none"), ("none", "none"), ("honest", "lies")] {
+    for (own, shared) in
+        [("none", "honest"), ("honest", "none"), ("none", "none"), ("honest", "lies"), ("none", "lies")]
+    {
         let longer = format!("{shared},io_timeout=20");
         let found = devices(&folder, own, LEASED, &[FENCE_OF_IDLE_HOST, OUTAGE], [shared, &longer]);
-        assert_eq!(found["best"], format!("power_management={longer}"), "{found}");
+        let is_fair = own != "honest";
+        assert_eq!(found["best"], Value::from(is_fair.then(|| format!("power_management={longer}"))), "{found}");
+        assert_eq!(found["columns"][1]["cannot_fence"] == true, !is_fair, "{found}");
         assert_warns_of(&found, &[shared]);
+        let sweep = format!("what-if my.toml --sweep io_timeout=20,21 --set power_management={shared} --seeds 2");
+        let said = unwrapped(&printed(&leaselab_in(&folder, &sweep)));
+        assert_eq!(said.contains("To confirm a good value"), is_fair, "{said}");
     }
 }

@@ -3,7 +3,6 @@
 use super::pairs::Kind;
 use super::{Column, Comparison};
 use crate::results::CampaignVerdict::Holds;
-use model::manager::PowerManagement;
 
 /// Why columns were ruled out.
 enum Reason {
@@ -56,6 +55,14 @@ impl Contest<'_> {
     fn prefer(&mut self, words: &'static str, good: impl Fn(&Column) -> bool) {
         let columns = &self.comparison.columns;
         self.keep(Reason::Lacks(words), |index| good(&columns[index]));
+    }
+
+    /// Prefers the columns that can fence, once something else speaks for those that are left. In an incident, all of
+    /// them have helped.
+    fn prefer_fencing(&mut self) {
+        if self.reason.is_some() || self.comparison.is_incident {
+            self.prefer("can fence", |column| !column.cannot_fence);
+        }
     }
 
     /// Rules out the columns that have clearly more of a harm than a candidate.
@@ -141,19 +148,19 @@ impl Comparison {
             contest.prefer_least(Kind::StillDown);
             contest.prefer_least(Kind::FailedWrites);
         }
+        // A fence causes downtime, which must not count against it.
+        contest.prefer_fencing();
         contest.prefer_least(Kind::DowntimeSeconds);
+        // Downtime may have been the first reason.
+        contest.prefer_fencing();
         contest.prefer("does no more harm, and needs no fencing", |column| !column.needs_fencing);
         // Each kind of lease has its own weak points, so chance must not choose between them.
         if contest.left.windows(2).any(|pair| columns[pair[0]].is_caw != columns[pair[1]].is_caw) && !self.is_incident {
             return Decision::Open;
         }
-        // Of those that no figure tells apart, one that can fence comes first, and then the shortest median downtime.
+        // Of those that no figure tells apart, the one with the shortest median downtime comes first.
         let downtime = |index: &usize| columns[*index].downtime_median_seconds.map_or(0.0, |median| median.value);
-        let cannot_fence = |index: &usize| self.cannot_fence(&columns[*index]);
-        let order = |one: &usize, two: &usize| {
-            cannot_fence(one).cmp(&cannot_fence(two)).then(downtime(one).total_cmp(&downtime(two)))
-        };
-        let Some(best) = contest.candidates().min_by(order) else {
+        let Some(best) = contest.candidates().min_by(|one, two| downtime(one).total_cmp(&downtime(two))) else {
             return Decision::Open;
         };
         if self.has_more_split_brain(&columns[best]) {
@@ -170,7 +177,7 @@ impl Comparison {
             Decision::Best(best, words)
         } else if contest.trades.iter().any(|(one, _)| *one == best) {
             Decision::Trade
-        } else if is_rest_dangerous {
+        } else if is_rest_dangerous && !columns[best].cannot_fence {
             Decision::Best(best, "is the only choice left".to_owned())
         } else {
             contest.words_for(best).map_or(Decision::Open, |words| Decision::Best(best, words))
@@ -228,10 +235,10 @@ impl Comparison {
     }
 
     /// Returns the index of the best column. `None`: none is clearly better, or none would have helped in the incident.
-    /// Leases without a timeout never win against those with one: their price shows only when a host dies. Nor does
-    /// a column that cannot fence.
+    /// Leases without a timeout never win against those with one: their price shows only when a host dies. A column
+    /// that cannot fence never wins either.
     pub fn winner(&self) -> Option<usize> {
-        let has_hidden_price = |column| self.gives_up_timeout(column) || self.cannot_fence(column);
+        let has_hidden_price = |column: &Column| self.gives_up_timeout(column) || column.cannot_fence;
         self.best().map(|(index, _)| index).filter(|index| !has_hidden_price(&self.columns[*index]))
     }
 
@@ -244,17 +251,6 @@ impl Comparison {
     /// unless the scenario kills lvmlockd and then needs it.
     pub(super) fn adopts_in_vain(&self, column: &Column) -> bool {
         column.adoption_fails && self.columns.iter().any(|other| !other.adoption_fails)
-    }
-
-    /// Whether a column may have less harm than another only because fencing leaves its hosts running. Doing without
-    /// power management is a fair choice, unless that skips a `fence-host`. A device that lies never is.
-    pub(super) fn cannot_fence(&self, column: &Column) -> bool {
-        let mut devices = self.columns.iter().map(|other| other.power_management);
-        match column.power_management {
-            PowerManagement::Honest => false,
-            PowerManagement::None => column.has_manual_fence && devices.any(|it| it == PowerManagement::Honest),
-            PowerManagement::Lies => devices.any(|it| it != PowerManagement::Lies),
-        }
     }
 
     /// Whether hosts fail to join with the settings of a column: clearly more often than with others, or in each run.

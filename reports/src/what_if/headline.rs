@@ -3,7 +3,6 @@
 use super::decision::Decision;
 use super::{Column, Comparison};
 use crate::results::CampaignVerdict::{Holds, NotExercised, Violated};
-use model::manager::PowerManagement;
 use text::number::counted;
 
 impl Comparison {
@@ -21,7 +20,7 @@ impl Comparison {
             (self.gives_up_timeout(column) && column.fences_itself, "relies on fencing"),
             (self.gives_up_timeout(column), "needs fencing"),
             (self.has_more_split_brain(column), "more split brain"),
-            (self.cannot_fence(column), "cannot fence"),
+            (column.cannot_fence, "cannot fence"),
             (self.winner() == Some(index) && column.lost_leases.value >= 1.0, "least bad"),
             (self.winner() == Some(index), "best"),
         ];
@@ -79,11 +78,7 @@ impl Comparison {
         let things = self.things();
         let was_lucky = |column: &Column| column.lost_leases_at_logged_moment.is_some_and(|lost| lost.value == 0.0);
         let dangerous = self.columns.iter().find(|column| column.can_reset_hosts);
-        let caveat = match self.leader_that_cannot_fence().map(|column| column.power_management) {
-            Some(PowerManagement::Lies) => ", but its power management lies",
-            Some(_) => ", but skips fence-host",
-            None => "",
-        };
+        let caveat = if self.leader_cannot_fence() { ", but cannot fence" } else { "" };
         match (self.best().map(|(index, reason)| (index, reason + caveat)), dangerous) {
             (Some((index, reason)), None) => format!("{} {reason}", self.columns[index].name()),
             (Some((index, reason)), Some(other)) => {
@@ -118,8 +113,8 @@ impl Comparison {
         }
     }
 
-    fn leader_that_cannot_fence(&self) -> Option<&Column> {
-        self.best().map(|(index, _)| &self.columns[index]).filter(|column| self.cannot_fence(column))
+    fn leader_cannot_fence(&self) -> bool {
+        self.best().is_some_and(|(index, _)| self.columns[index].cannot_fence)
     }
 
     /// Explains the mark "can reset hosts". `None`: no column has it.
@@ -193,7 +188,7 @@ impl Comparison {
                     best.settings
                 )
             }
-            (None, None) if self.leader_that_cannot_fence().is_some() => {
+            (None, None) if self.leader_cannot_fence() => {
                 "Do not choose a setting from these runs: one that cannot fence may do less harm, and pass the gate, \
                  only because the fenced host keeps running."
                     .to_owned()
