@@ -288,6 +288,16 @@ fn a_fence_that_cannot_happen_adds_only_its_refusal_to_the_run() {
 }
 
 #[test]
+fn a_fence_after_a_watchdog_reset_needs_no_crash() {
+    let text = format!(
+        "limits.crashes = 0\nworkload.reboot = '5min'\nmanager.power_management = 'honest'\n\
+         event = [{{ at = '40s', host = 'A', do = 'kill-daemon' }}, {{ at = '190s', host = 'A', do = 'fence-host' }}]\n{DB}"
+    );
+    let said = run(&desk("fence-after-reset", &text), "simulate my.toml --seeds 0..2", 0);
+    assert!(!said.contains("no effect") && !said.contains("suppressed"), "{said}");
+}
+
+#[test]
 fn a_refused_request_is_named() {
     for (device, before, verb, is_refused) in [
         ("none", "host = 'A', do = 'power-loss'", "fence-host", true),

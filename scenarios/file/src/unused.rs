@@ -12,9 +12,7 @@ mod worlds;
 use crate::acceptance::Acceptance;
 use crate::faults::Fault;
 use crate::language::Role;
-use crate::moments::is_repair;
 use crate::scenario::{Command, Scenario};
-use crate::vms::VmCommand;
 use entries::Entry;
 use model::history::Property;
 use reasons::Reason;
@@ -123,11 +121,7 @@ fn is_demand(scenario: &Scenario, entry: &Entry<'_>, reason: Reason) -> bool {
         // The file itself has replaced the key, or switched off what it is about.
         (_, Reason::OtherProfile(_) | Reason::OwnOfHosts | Reason::NoRecovery) => false,
         // Beside another fault, a failed attempt to fence can be what the file is meant to test.
-        _ if reason.prevents_fencing() => {
-            let is_fence = |command: &Command| *command == Command::Vm(VmCommand::Fence);
-            scenario.script.iter().all(|event| is_fence(&event.command) || is_repair(&event.command))
-                && scenario.faults.iter().all(|(_, wish)| wish.is_none())
-        }
+        _ if reason.prevents_fencing() => reasons::only_fences(scenario),
         (Role::Expectation, _) | (_, Reason::NoFaultKinds) => true,
         (Role::Fault, _) => !entry.has_default(),
         (Role::Describes | Role::Setting, _) => false,

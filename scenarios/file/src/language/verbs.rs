@@ -510,6 +510,7 @@ const VERBS: &[Verb] = verbs! {
         "reboot-host": Needed [] {}
         /// A person has power management switch the host off and on. A second time within 180 s is refused.
         /// Fencing needs `power_management` under `[manager]`, and a second host.
+        /// Switching a host off counts as a crash.
         "fence-host": Needed [] {}
         /// A person has power management switch the host on. The manager concludes nothing from this.
         "switch-on": Needed [] {}

@@ -4,6 +4,7 @@ use super::entries::Entry;
 use super::{lasting, worlds};
 use crate::faults::Fault;
 use crate::language::usage::{BALLOTS, Need, POOL, RUNS, WITH_RESOURCE, WITH_TIME};
+use crate::moments::is_repair;
 use crate::mount::Mount;
 use crate::origin::is_generated;
 use crate::profile::ProfileName;
@@ -175,9 +176,18 @@ fn why_not_fenced(scenario: &Scenario, command: &Command) -> Option<Reason> {
     match scenario.manager.power_management {
         PowerManagement::None => Some(Reason::NoPowerManagement),
         _ if scenario.hosts.len() < 2 => Some(Reason::NoFenceProxy),
-        PowerManagement::Honest if scenario.limits.contains(&(Budget::Crashes, 0)) => Some(Reason::NoCrashAllowed),
+        // After another fault, the host may be off already, and fencing it takes no crash.
+        PowerManagement::Honest if scenario.limits.contains(&(Budget::Crashes, 0)) && only_fences(scenario) => {
+            Some(Reason::NoCrashAllowed)
+        }
         _ => None,
     }
+}
+
+/// Whether the scenario has no other fault than `fence-host`.
+pub(super) fn only_fences(scenario: &Scenario) -> bool {
+    scenario.script.iter().all(|event| event.command == Command::Vm(VmCommand::Fence) || is_repair(&event.command))
+        && scenario.faults.iter().all(|(_, wish)| wish.is_none())
 }
 
 pub(super) fn has_processes(scenario: &Scenario) -> bool {
