@@ -258,19 +258,37 @@ fn the_downtime_of_a_fence_costs_no_setting_its_win() {
 }
 
 #[test]
-fn a_device_that_all_choices_share_is_marked_only_if_it_skips_the_fence_of_the_file() {
+fn a_device_that_all_choices_share_is_marked_only_if_it_is_worse_than_that_of_the_file() {
     let folder = folder("what-if-one-device");
-    for (own, shared) in
-        [("none", "honest"), ("honest", "none"), ("none", "none"), ("honest", "lies"), ("none", "lies")]
-    {
+    for (own, shared) in [
+        ("none", "honest"),
+        ("honest", "none"),
+        ("none", "none"),
+        ("honest", "lies"),
+        ("none", "lies"),
+        ("lies", "lies"),
+    ] {
         let longer = format!("{shared},io_timeout=20");
         let found = devices(&folder, own, LEASED, &[FENCE_OF_IDLE_HOST, OUTAGE], [shared, &longer]);
-        let is_fair = own != "honest";
+        let is_fair = shared == own || shared == "honest";
         assert_eq!(found["best"], Value::from(is_fair.then(|| format!("power_management={longer}"))), "{found}");
         assert_eq!(found["columns"][1]["cannot_fence"] == true, !is_fair, "{found}");
-        assert_warns_of(&found, &[shared]);
+        assert_warns_of(&found, (own != "lies").then_some(shared).as_slice());
         let sweep = format!("what-if my.toml --sweep io_timeout=20,21 --set power_management={shared} --seeds 2");
         let said = unwrapped(&printed(&leaselab_in(&folder, &sweep)));
         assert_eq!(said.contains("To confirm a good value"), is_fair, "{said}");
+    }
+}
+
+#[test]
+fn limits_that_prevent_fencing_are_named() {
+    let folder = folder("what-if-no-crash");
+    for crashes in [0, 1] {
+        let text = format!("limits.crashes = {crashes}\nvm = [{LEASED}]\nevent = [{BLIP}, {FENCE}]");
+        std::fs::write(folder.join("my.toml"), text).expect("it can be written");
+        let output = leaselab_in(&folder, "what-if my.toml --set power_management=honest --seeds 2");
+        let said = unwrapped(&printed(&output));
+        assert!(said.contains("^ cannot fence"), "{said}");
+        assert_eq!(said.contains("[limits] allows no crash"), crashes == 0, "{said}");
     }
 }

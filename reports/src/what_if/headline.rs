@@ -190,7 +190,7 @@ impl Comparison {
             }
             (None, None) if self.leader_cannot_fence() => {
                 "Do not choose a setting from these runs: one that cannot fence may do less harm, and pass the gate, \
-                 only because the fenced host keeps running."
+                 only because it leaves hosts running. Compare your other settings with power_management=honest."
                     .to_owned()
             }
             (None, None) => "Do not choose from these runs alone: no setting is clearly the best.".to_owned(),

@@ -7,26 +7,37 @@ use scenarios::{Command, Scenario, Settings, Unused, VmCommand, unused};
 
 const LYING_DEVICE: &str =
     "Warning: with power_management=lies, fencing reports success but leaves the host running. That can hide harm.";
+const NO_CRASH: &str =
+    "Warning: [limits] allows no crash, so fencing cannot switch a running host off. That can hide harm.";
 
 fn lies(scenario: &Scenario) -> bool {
     scenario.manager.power_management == PowerManagement::Lies
 }
 
-/// Whether the script has a `fence-host` that can switch a running host off.
+/// Whether the script has a `fence-host`, and the cluster can carry it out.
 fn has_working_fence(scenario: &Scenario) -> bool {
     scenario.script.iter().any(|event| event.command == Command::Vm(VmCommand::Fence))
         && scenario.manager.power_management == PowerManagement::Honest
         && scenario.hosts.len() > 1
-        && !scenario.limits.contains(&(Budget::Crashes, 0))
+}
+
+fn limits_prevent_fencing(scenario: &Scenario) -> bool {
+    scenario.manager.power_management == PowerManagement::Honest && scenario.limits.contains(&(Budget::Crashes, 0))
 }
 
 impl Work<'_> {
-    /// Doing without power management is a fair choice, unless that skips a `fence-host`. A device that lies is never
-    /// better than another.
+    /// Doing without power management is a fair choice, unless that skips a `fence-host`.
     pub(super) fn cannot_fence(&self, variant: &Scenario) -> bool {
-        let skips_fence =
-            !has_working_fence(variant) && self.variants.iter().chain([self.scenario]).any(has_working_fence);
-        skips_fence || lies(variant) && !self.variants.iter().all(lies)
+        !has_working_fence(variant) && self.file_and_variants().any(has_working_fence) || self.lies_by_choice(variant)
+    }
+
+    /// If the file and all choices have a device that lies, it is the fault under test.
+    fn lies_by_choice(&self, variant: &Scenario) -> bool {
+        lies(variant) && !self.file_and_variants().all(lies)
+    }
+
+    fn file_and_variants(&self) -> impl Iterator<Item = &Scenario> {
+        self.variants.iter().chain([self.scenario])
     }
 
     pub(super) fn warnings_of_fencing(&self) -> Vec<String> {
@@ -44,8 +55,10 @@ impl Work<'_> {
                 warnings.extend(refusal.map(|refusal| format!("With {name}, {refusal}")));
             }
         }
-        // If the file and all choices have such a device, it is the fault under test.
-        if self.variants.iter().any(lies) && !self.variants.iter().chain([self.scenario]).all(lies) {
+        if self.variants.iter().any(limits_prevent_fencing) {
+            warnings.push(NO_CRASH.to_owned());
+        }
+        if self.variants.iter().any(|variant| self.lies_by_choice(variant)) {
             warnings.push(LYING_DEVICE.to_owned());
         }
         warnings

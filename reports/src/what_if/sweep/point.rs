@@ -162,7 +162,7 @@ impl Point {
     pub fn new(runs: PointRuns<'_>, column: &Column, hazard: Option<&str>) -> Point {
         let PointRuns { variant, sample, gate, .. } = runs;
         let judgement = gate.cloned().unwrap_or_default();
-        let unfenced = column.cannot_fence.then_some("With these settings, fence-host switches no host off.");
+        let unfenced = column.cannot_fence.then_some("With these settings, fencing switches no host off.");
         let doubt = column.not_tested.first().map(String::as_str).or(runs.doubt()).or(unfenced);
         let mut gaps = judgement.gaps.clone();
         gaps.doubts.extend(doubt.map(|doubt| (doubt.to_owned(), 0)));
