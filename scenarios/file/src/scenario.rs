@@ -600,6 +600,12 @@ impl Scenario {
         extras_of(self).forbidden
     }
 
+    /// Whether the file has a `[faults.NAME]`, for any profile.
+    #[doc(hidden)]
+    pub fn has_random_faults(&self) -> bool {
+        self.faults.iter().any(|(_, wish)| wish.is_some())
+    }
+
     /// Whether the file has `never` or `max_downtime`.
     #[doc(hidden)]
     #[inline]

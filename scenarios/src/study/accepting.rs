@@ -31,8 +31,7 @@ pub fn find_accepted(
     go_on: &(dyn Fn() -> bool + Sync),
 ) -> (Found, Accepted) {
     let mut accepted = given.as_ref().map(|_| Acceptance::of(scenario, profile).record).unwrap_or_default();
-    let has_random_faults = scenario.faults.iter().any(|(_, wish)| wish.is_some());
-    let spare = if given.is_none() && has_random_faults { SPARE } else { 0..0 };
+    let spare = if given.is_none() && scenario.has_random_faults() { SPARE } else { 0..0 };
     let given = given.unwrap_or(SEARCHED);
     let (mut found, symptoms) = find_failures((scenario, profile), given.clone(), jobs, go_on);
     let search = SplitBrainSearch::new(profile, jobs, go_on);

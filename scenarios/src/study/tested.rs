@@ -127,9 +127,9 @@ impl Tested {
                 SpotKind::NeverRan => true,
                 // Without limits there is no overtime, so a few runs end just after a late boot or join.
                 SpotKind::NotCalm => {
-                    !has_random_faults(scenario) && !moments::has_limits(scenario) && 2 * spot.runs > self.runs
+                    !scenario.has_random_faults() && !moments::has_limits(scenario) && 2 * spot.runs > self.runs
                 }
-                SpotKind::LateEvent => !has_random_faults(scenario),
+                SpotKind::LateEvent => !scenario.has_random_faults(),
                 _ => false,
             };
             if counts && !bears_on_limits(spot.kind, scenario) {
@@ -274,7 +274,7 @@ impl Tested {
             }
             SpotKind::LateEvent => !bears_on_limits(spot.kind, scenario),
             // Random faults go on to the end of each run, so some always have their consequences ahead.
-            SpotKind::NotCalm => !scenario.limits_harm() && !has_random_faults(scenario),
+            SpotKind::NotCalm => !scenario.limits_harm() && !scenario.has_random_faults(),
             SpotKind::NeverHappened => spot.runs < self.runs && 2 * spot.runs > self.runs,
             // If no fault at all has hit, another warning says so.
             SpotKind::MissedHolder | SpotKind::Refused => spot.runs == self.runs && self.runs_with_hit > 0,
@@ -305,7 +305,7 @@ impl Tested {
             .take(WARNINGS_MAX)
             .map(|spot| format!("The manager refused {}", shown(&spot.of)))
             .collect::<Vec<_>>();
-        if has_random_faults(scenario) || hints.len() < scenario.script.len() {
+        if scenario.has_random_faults() || hints.len() < scenario.script.len() {
             hints.push(format!("To aim an [[event]] at such a host, give it {aim}"));
         }
         let hint = hints.join(". ");
@@ -372,12 +372,8 @@ fn with_time_limit(scenario: &Scenario) -> impl Iterator<Item = (Protected, bool
     limited.map(|(it, back, _)| (it, back.is_none_or(|back| back.high > 0)))
 }
 
-fn has_random_faults(scenario: &Scenario) -> bool {
-    scenario.faults.iter().any(|(_, wish)| wish.is_some())
-}
-
 fn has_faults(scenario: &Scenario) -> bool {
-    !scenario.script.is_empty() || has_random_faults(scenario)
+    !scenario.script.is_empty() || scenario.has_random_faults()
 }
 
 fn event_name(event: &ScriptedEvent) -> String {

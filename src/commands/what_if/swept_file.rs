@@ -176,8 +176,9 @@ fn to_sample(gated: &Scenario) -> Scenario {
     // The recovery phase repairs faults early, and keeps a host down.
     variant.run.heal = false;
     // A run that will keep its limit on time ends without waiting for the restart.
-    let has_random_faults = variant.faults.iter().any(|(_, wish)| wish.is_some());
-    if variant.incident.is_some() || moments::has_limits(&variant) && !variant.limits_harm() && !has_random_faults {
+    if variant.incident.is_some()
+        || moments::has_limits(&variant) && !variant.limits_harm() && !variant.has_random_faults()
+    {
         scripted::make_comparable(std::slice::from_mut(&mut variant));
     }
     variant

@@ -189,7 +189,7 @@ pub(super) fn faults(work: &Work<'_>, all_runs: &[Vec<Harm>]) -> Vec<String> {
         false => format!("With {} of the {} settings: {}", same.len(), all_runs.len(), same[0]),
     });
     // A fault that is missing gets a sentence of its own, and the count of a script's faults is no news.
-    let is_random = |variant: &scenarios::Scenario| variant.faults.iter().any(|(_, wish)| wish.is_some());
-    let wants_counts = work.arguments.verbose || work.arguments.sweep.is_empty() && work.variants.iter().any(is_random);
+    let is_random = work.variants.iter().any(scenarios::Scenario::has_random_faults);
+    let wants_counts = work.arguments.verbose || work.arguments.sweep.is_empty() && is_random;
     reports::faults::line(all.fired, all.seeds).filter(|_| wants_counts).into_iter().chain(reasons).collect()
 }

@@ -119,7 +119,7 @@ impl Depth {
         let (scenario, is_main) = (subject.scenario, is_main(subject));
         // Seeds that each draw their own mix of faults differ most, so they get more. Scenarios about virtual machines
         // often draw no faults at all.
-        let is_mixed = scenario.mix != Mix::Uniform && (scenario.vms.is_empty() || draws_faults(scenario));
+        let is_mixed = scenario.mix != Mix::Uniform && (scenario.vms.is_empty() || scenario.has_random_faults());
         let factor = if is_mixed { MORE_OF_MIXED } else { 1 };
         let deep_seeds = (ACTIONS * factor / actions.max(1)).clamp(SEEDS_MIN, SEEDS_MAX * factor);
         if is_of_user(scenario) {
@@ -134,9 +134,9 @@ impl Depth {
             return if self == Depth::Deep { own_seeds } else { (own_seeds / PART_OF_QUICK).max(FIRST_SEEDS) };
         }
         match self {
-            Depth::Deep if is_main && draws_faults(scenario) => deep_seeds,
+            Depth::Deep if is_main && scenario.has_random_faults() => deep_seeds,
             Depth::Deep => (deep_seeds / if is_main { PART_OF_SCRIPTED } else { PART_OF_OTHERS }).max(FIRST_SEEDS),
-            Depth::Quick if is_main && draws_faults(scenario) => (deep_seeds / PART_OF_QUICK).max(FIRST_SEEDS),
+            Depth::Quick if is_main && scenario.has_random_faults() => (deep_seeds / PART_OF_QUICK).max(FIRST_SEEDS),
             Depth::Quick => self.first_seeds(subject),
         }
     }
@@ -157,11 +157,6 @@ fn is_main(subject: Subject<'_>) -> bool {
 /// Whether a scenario is about no particular failure: it has many kinds of faults, and no script.
 pub(crate) fn is_general(scenario: &Scenario) -> bool {
     scenario.script.is_empty() && scenario.faults.iter().filter(|(_, wish)| wish.is_some()).count() >= GENERAL_FAULTS
-}
-
-/// Whether a scenario enables any fault that its seeds draw at random.
-fn draws_faults(scenario: &Scenario) -> bool {
-    scenario.faults.iter().any(|(_, wish)| wish.is_some())
 }
 
 /// The scenarios of a gate.
@@ -360,7 +355,7 @@ impl<'a> Steps<'a> {
             .partition::<Vec<_>, _>(|subject| subject.expects_violation() && !subject.goes_past_expected());
         let (main, other_profiles) = holding.into_iter().partition::<Vec<_>, _>(|subject| is_main(*subject));
         let (with_drawn_faults, scripted) =
-            main.iter().partition::<Vec<Subject<'a>>, _>(|subject| draws_faults(subject.scenario));
+            main.iter().partition::<Vec<Subject<'a>>, _>(|subject| subject.scenario.has_random_faults());
         let searches = |scenarios: &'a [Scenario]| {
             scenarios.iter().filter(|it| it.check.is_some()).flat_map(|world| selection.subjects_of(world))
         };

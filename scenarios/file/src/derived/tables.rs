@@ -223,7 +223,7 @@ impl DerivedWorlds<'_> {
         ]);
         let kinds = those_that_apply(&[(has_lvm_command(scenario, LvmVerb::Start), "start-group")]);
         let scripted = self.asked.faults.iter().filter(|fault| fault.event.is_some()).count() + kinds.len();
-        let drawn = if scenario.faults.iter().any(|(_, wish)| wish.is_some()) { 2 } else { 0 };
+        let drawn = if scenario.has_random_faults() { 2 } else { 0 };
         let faults = LVM_FAULTS.min(scripted as u32 + drawn);
         let is_apart = volume.is_some_and(|volume| volume.storage != scenario.lockspaces[0].storage);
         let storage = if is_apart { "SD2" } else { "SD1" };

@@ -187,7 +187,7 @@ fn why_not_fenced(scenario: &Scenario, command: &Command) -> Option<Reason> {
 /// Whether the scenario has no other fault than `fence-host`.
 pub(super) fn only_fences(scenario: &Scenario) -> bool {
     scenario.script.iter().all(|event| event.command == Command::Vm(VmCommand::Fence) || is_repair(&event.command))
-        && scenario.faults.iter().all(|(_, wish)| wish.is_none())
+        && !scenario.has_random_faults()
 }
 
 pub(super) fn has_processes(scenario: &Scenario) -> bool {

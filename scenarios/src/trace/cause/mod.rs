@@ -189,7 +189,7 @@ impl<'a> FlawSearch<'a> {
     /// With random faults, the seeds may fail for different reasons. If a fix leaves some of them, this run could be one
     /// of those, so its flaw alone must be enough for this run.
     fn by_seeds(&mut self, sure: u32) -> Option<Blame> {
-        let is_scripted = self.head.scenario.faults.iter().all(|(_, wish)| wish.is_none());
+        let is_scripted = !self.head.scenario.has_random_faults();
         let with_fix = |flaw: &Flaw| (*flaw, self.seeds(Changed::by_fixing(&[*flaw], self.head)));
         let mut candidates = self.suspects().iter().map(with_fix).collect::<Vec<_>>();
         [Leaving::Nothing, Leaving::AQuarter].into_iter().find_map(|leaving| {

@@ -105,7 +105,7 @@ impl Searches<'_> {
             Some(causes) => self.compared_with(causes, world, found)?,
             None => related(found, Relation::Other)?,
         };
-        let is_random = scenario.faults.iter().any(|(_, wish)| wish.is_some());
+        let is_random = scenario.has_random_faults();
         if found.1.cause == Some(Relation::Own) || !is_random || !world.is_within_file {
             return Ok(found);
         }
