@@ -200,6 +200,9 @@ pub struct Column {
     pub restart_median_seconds: Option<Estimate>,
     /// The machines, or else the leases, that were still down when a run ended.
     pub still_down: Estimate,
+    /// Whether `still_down` is more than random faults shortly before the end can explain.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub fails_to_recover: bool,
     /// The share of the runs with a split brain, however short.
     pub split_brains: Estimate,
     /// See [`Harm::two_owners`].
@@ -270,6 +273,7 @@ impl Column {
             downtime_99_seconds: Estimate::quantile(runs, |run| &run.downtimes, 0.99),
             restart_median_seconds: Estimate::quantile(runs, |run| &run.restarts, 0.5),
             still_down: mean(|run| run.downtimes.iter().filter(|wait| matches!(wait, Wait::Longer(_))).count() as f64),
+            fails_to_recover: false,
             split_brains: Estimate::share(runs, Harm::has_split_brain),
             two_owners_seconds: mean(|run| run.two_owners as f64 / 1e6),
             volumes_written_twice: has_volumes.then(|| mean(|run| run.written_twice as f64)),
@@ -291,6 +295,16 @@ impl Column {
         let gate_has_split_brain =
             judgement.failure.and_then(|it| it.property).is_some_and(|it| it.rule().is_split_brain);
         Column { verdict, gate: gate.map(|it| verdict_of(it.ruling())), gate_has_split_brain, ..self }
+    }
+
+    /// The gate's verdict counts only if the file has limits.
+    fn passes_gate(&self) -> bool {
+        self.verdict.is_none() || self.gate == Some(CampaignVerdict::Holds)
+    }
+
+    /// Returns its measures of split brain, the weightiest first.
+    fn split_brain(&self) -> (f64, f64, bool) {
+        (self.two_owners_seconds.value, self.split_brains.value, self.gate_has_split_brain)
     }
 
     fn is_hazardous(&self) -> bool {

@@ -6,6 +6,7 @@ mod fencing;
 mod hazards;
 mod nfs;
 mod present;
+mod recovery;
 mod sweep;
 mod swept_file;
 mod values;
@@ -309,7 +310,8 @@ impl<'a> Work<'a> {
             return Err(Stop::NoVolume { reasons: column.not_tested });
         }
         let lost_leases_at_logged_moment = is_replay.then(|| Estimate::lost_leases(&logged));
-        Ok((Column { lost_leases_at_logged_moment, ..self.with_timeouts(column, variant) }, runs))
+        let fails_to_recover = recovery::fails(&runs, variant);
+        Ok((Column { lost_leases_at_logged_moment, fails_to_recover, ..self.with_timeouts(column, variant) }, runs))
     }
 
     /// Returns the experiment that `gate --set` makes. `None`: the scenario is built in, or has logged resets that other

@@ -292,3 +292,72 @@ fn limits_that_prevent_fencing_are_named() {
         assert_eq!(said.contains("[limits] allows no crash"), crashes == 0, "{said}");
     }
 }
+
+/// Compares a file of 15 minutes with a `choice`. Also returns the output without `--verbose`.
+fn against_file(name: &str, text: &str, choice: &str) -> (Value, String) {
+    let folder = folder(name);
+    let text = format!("run = {{ profile = 'sanlock_3_8_5', duration = '15min' }}\n{text}");
+    std::fs::write(folder.join("my.toml"), text).expect("it can be written");
+    let output = leaselab_in(&folder, &format!("what-if my.toml --set {choice} --json out.json"));
+    assert_eq!(output.status.code(), Some(0), "{}", printed(&output));
+    (json(&folder.join("out.json")), unwrapped(&stdout(&output)))
+}
+
+const KILLED_IF_PAUSED: &str = "vm = [{ name = 'web', on = 'A', resume = 'kill' }]";
+const LONG_OUTAGE: &str = "event = [{ at = '2min', host = 'A', do = 'cut', lasts = '200s' }]";
+
+#[test]
+fn no_setting_wins_by_leaving_a_vm_down() {
+    let fenced = format!(
+        "manager.power_management = 'honest'\nvm = [{LEASED}, {{ name = 'web', on = 'B' }}]\n\
+         event = [{{ at = '80s', host = 'A', do = 'cut-link' }}, {{ at = '80s', host = 'B', do = 'power-loss' }}, \
+         {{ at = '400s', host = 'C', do = 'cut', lasts = '100s' }}]"
+    );
+    let incident = format!(
+        "vm = [{LEASED}, {{ name = 'web', on = 'A' }}]\nevent = [{OUTAGE}]\n\
+         incident = {{ lost = true, time = '15:23:42', outage = [{{ lasts = '100s' }}] }}"
+    );
+    for (text, choice) in [
+        (fenced, "power_management=none"),
+        (format!("{KILLED_IF_PAUSED}\n{LONG_OUTAGE}"), "resume=leave"),
+        (format!("{KILLED_IF_PAUSED}\n{LONG_OUTAGE}"), "resume=leave --set no_path_retry=queue"),
+        (incident, "io_timeout=20,resume=leave"),
+        (format!("{KILLED_IF_PAUSED}\nfaults.cut = {{ every = '3min', lasts = '200s' }}"), "resume=leave"),
+    ] {
+        let (found, said) = against_file("what-if-left-down", &text, &format!("{choice} --seeds 20"));
+        assert!(found["best"].is_null() && !said.contains("would have saved"), "{said}");
+        for words in ["does not fully recover", "^ no recovery", "web stays down more often"] {
+            assert!(said.contains(words), "{words}: {said}");
+        }
+    }
+}
+
+#[test]
+fn a_file_that_forbids_kills_prefers_a_vm_that_stays_down() {
+    let text = format!("{KILLED_IF_PAUSED}\n{LONG_OUTAGE}\nexpect.never = ['kill']");
+    let (found, said) = against_file("what-if-rather-down", &text, "resume=leave --seeds 12");
+    assert_eq!(found["best"], "resume=leave", "{said}");
+    assert!(said.contains("web is down for more time"), "{said}");
+}
+
+#[test]
+fn an_untested_setting_with_fewer_kills_does_not_lose_on_a_lesser_harm() {
+    // The second event waits for a kill, so it never happens with the longer timeout.
+    let text = format!(
+        "vm = [{LEASED}]\nevent = [{OUTAGE}, {{ after = 'killing', host = 'C', do = 'cut-link', lasts = '5s' }}]"
+    );
+    for others in ["", " --set io_timeout=10 --set io_timeout=5,no_path_retry=4"] {
+        let (found, said) =
+            against_file("what-if-untested-leader", &text, &format!("io_timeout=20{others} --seeds 40"));
+        assert!(said.contains("^ not tested") && found["best"].is_null(), "{said}");
+    }
+}
+
+#[test]
+fn a_run_that_ends_during_a_random_outage_costs_no_setting_its_win() {
+    let text = format!(
+        "vm = [{LEASED}]\nfaults.mix = 'uniform'\nfaults.cut = {{ every = '4min', lasts = '100s', hosts = ['A'] }}"
+    );
+    let (found, said) = against_file("what-if-cut-short", &text, "io_timeout=20 --seeds 40");
+    assert!(said.contains("stays down more often") && found["best"] == "io_timeout=20", "{said}");
+}

@@ -2,7 +2,6 @@
 
 use super::pairs::Kind;
 use super::{Column, Comparison};
-use crate::results::CampaignVerdict::Holds;
 
 /// Why columns were ruled out.
 enum Reason {
@@ -31,6 +30,8 @@ struct Contest<'a> {
     losers: Vec<usize>,
     /// The columns that were both left when a harm was compared, although each is better for some thing.
     trades: Vec<(usize, usize)>,
+    /// The columns that an untested one has beaten before anything spoke for them. A lesser harm must not make them best.
+    outdone: Vec<usize>,
 }
 
 impl Contest<'_> {
@@ -71,6 +72,10 @@ impl Contest<'_> {
         self.keep(Reason::More(kind), |index| !rivals.iter().any(|rival| differences.beats(kind, *rival, index)));
         let left = self.candidates().collect::<Vec<_>>();
         for &one in &left {
+            let outdoes = |other: &usize| !left.contains(other) && differences.beats(kind, *other, one);
+            if self.reason.is_none() && self.left.iter().any(outdoes) {
+                self.outdone.push(one);
+            }
             self.trades.extend(
                 left.iter().filter(|other| differences.is_trade(kind, one, **other)).map(|other| (one, *other)),
             );
@@ -122,11 +127,18 @@ impl Comparison {
         let (columns, things) = (&self.columns[..], self.things());
         let left = (0..columns.len()).filter(|index| self.may_win(&columns[*index])).collect::<Vec<_>>();
         let is_rest_dangerous = left.len() == 1;
-        let mut contest = Contest { comparison: self, left, reason: None, losers: Vec::new(), trades: Vec::new() };
+        let mut contest = Contest {
+            comparison: self,
+            left,
+            reason: None,
+            losers: Vec::new(),
+            trades: Vec::new(),
+            outdone: Vec::new(),
+        };
         contest.prefer_least(Kind::TwoOwnersSeconds);
         contest.prefer_least(Kind::SplitBrains);
         contest.prefer_least(Kind::BreaksLimits);
-        contest.prefer("passes the gate", |column| column.verdict.is_none() || column.gate == Some(Holds));
+        contest.prefer("passes the gate", Column::passes_gate);
         contest.prefer_least(Kind::Resets);
         if !self.is_incident {
             contest.prefer_least(Kind::Killed);
@@ -167,7 +179,9 @@ impl Comparison {
             return Decision::Open;
         }
         if self.is_incident {
-            let words = if columns[best].saves() {
+            let words = if self.leaves_down(best) && columns[best].keeps_leases() {
+                "would have kept the leases".to_owned()
+            } else if columns[best].saves() {
                 format!("would have saved the {things}")
             } else if columns[best].keeps_leases_of_incident() {
                 format!("would have kept the leases, but not all {things}")
@@ -179,9 +193,28 @@ impl Comparison {
             Decision::Trade
         } else if is_rest_dangerous && !columns[best].cannot_fence {
             Decision::Best(best, "is the only choice left".to_owned())
+        } else if contest.outdone.contains(&best) {
+            Decision::Open
         } else {
             contest.words_for(best).map_or(Decision::Open, |words| Decision::Best(best, words))
         }
+    }
+
+    /// Whether something stays down with a column, but recovers with another that has no more split brain and meets the
+    /// limits as well. That one only shows that recovery is possible, so it need not be able to win.
+    pub(super) fn leaves_down(&self, index: usize) -> bool {
+        let column = &self.columns[index];
+        let recovers = |(other, rival): (usize, &Column)| {
+            let is_worse = rival.split_brain() > column.split_brain()
+                || self.differences.beats(Kind::BreaksLimits, index, other)
+                || column.passes_gate() && !rival.passes_gate();
+            rival.is_tested() && !is_worse && self.differences.gains(Kind::StillDown, other, index)
+        };
+        column.fails_to_recover && self.columns.iter().enumerate().any(recovers)
+    }
+
+    pub(super) fn leader_without_recovery(&self) -> Option<usize> {
+        self.best().map(|(index, _)| index).filter(|index| self.leaves_down(*index))
     }
 
     /// Returns the columns whose runs could have shown a split brain.
@@ -192,9 +225,7 @@ impl Comparison {
     /// Whether a column has shown more split brain than another. The difference need not be clear: a split brain is
     /// often too rare for that, and a single one can destroy data.
     pub(super) fn has_more_split_brain(&self, column: &Column) -> bool {
-        let amount =
-            |column: &Column| (column.two_owners_seconds.value, column.split_brains.value, column.gate_has_split_brain);
-        self.telling_columns().any(|other| amount(other) < amount(column))
+        self.telling_columns().any(|other| other.split_brain() < column.split_brain())
     }
 
     /// Takes the calculated advice back if the runs speak against it: a column has more split brain, and no safer
@@ -236,10 +267,12 @@ impl Comparison {
 
     /// Returns the index of the best column. `None`: none is clearly better, or none would have helped in the incident.
     /// Leases without a timeout never win against those with one: their price shows only when a host dies. A column
-    /// that cannot fence never wins either.
+    /// that cannot fence never wins either, nor does one that needlessly leaves something down.
     pub fn winner(&self) -> Option<usize> {
         let has_hidden_price = |column: &Column| self.gives_up_timeout(column) || column.cannot_fence;
-        self.best().map(|(index, _)| index).filter(|index| !has_hidden_price(&self.columns[*index]))
+        self.best()
+            .map(|(index, _)| index)
+            .filter(|index| !has_hidden_price(&self.columns[*index]) && !self.leaves_down(*index))
     }
 
     /// Whether the leases of a column have no timeout, while those of another column have one.

@@ -266,7 +266,7 @@ impl Differences {
     }
 
     /// Whether `one` has clearly less of a harm than `other`, in all or for some thing.
-    fn gains(&self, kind: Kind, one: usize, other: usize) -> bool {
+    pub(super) fn gains(&self, kind: Kind, one: usize, other: usize) -> bool {
         self.between(kind, one, other).any(|(difference, more)| difference.is_clear && more < 0.0)
     }
 
@@ -289,8 +289,8 @@ impl Differences {
 
 impl Comparison {
     /// Returns a sentence about each clear difference of single things: those in downtime against the best column, or
-    /// else the first, and all in which one thing gains and another loses. Also names what cannot be told from the best
-    /// column.
+    /// else the first, all in which the best column loses, and all in which one thing gains and another loses. Also names
+    /// what cannot be told from the best column.
     pub fn pairs(&self) -> Vec<String> {
         self.pairs_with(true)
     }
@@ -299,7 +299,8 @@ impl Comparison {
     #[doc(hidden)]
     pub fn pairs_with(&self, has_details: bool) -> Vec<String> {
         let (winner, all) = (self.winner(), &self.differences);
-        let first = winner.unwrap_or(0);
+        let leader = winner.or(self.leader_without_recovery());
+        let first = leader.unwrap_or(0);
         let others = (0..self.columns.len()).filter(|index| *index != first);
         let order = [first].into_iter().chain(others).collect::<Vec<_>>();
         let mut sentences = Vec::new();
@@ -311,7 +312,8 @@ impl Comparison {
                 }
                 for kind in [Kind::Killed, Kind::StillDown, Kind::DowntimeSeconds] {
                     let is_detail = one == first && kind == Kind::DowntimeSeconds;
-                    if (all.is_trade(kind, one, other) || has_details && is_detail)
+                    let is_price = leader == Some(one) && all.gains(kind, other, one);
+                    if (all.is_trade(kind, one, other) || is_price || has_details && is_detail)
                         && let Some(sentence) = self.sentence(kind, one, other)
                     {
                         sentences.push(sentence);

@@ -78,6 +78,12 @@ fn lengthen(scenario: &mut Scenario, micros: u64) {
     scenario.run.duration.high += micros;
 }
 
+/// Returns the time of a join and a takeover.
+pub fn recovery_micros(scenario: &Scenario) -> u64 {
+    let setting = setting(scenario);
+    (12.0 * setting.io_timeout + setting.watchdog) as u64 * SECOND
+}
+
 /// Prepares variants of one scenario with different settings for a comparison.
 ///
 /// * Each run is extended by the time of a join and a takeover with the slowest timeouts of all. Otherwise a long
@@ -87,10 +93,9 @@ fn lengthen(scenario: &mut Scenario, micros: u64) {
 ///   of lockspaces. With other settings they need not happen, and the simulated watchdog decides about a reset.
 /// * If the logs bound the length of all outages, one without an end in the script gets that length.
 pub fn make_comparable(variants: &mut [Scenario]) {
-    let settings = variants.iter().map(setting);
-    let extra_seconds = settings.map(|setting| 12.0 * setting.io_timeout + setting.watchdog).fold(0.0, f64::max);
+    let extra = variants.iter().map(recovery_micros).max().unwrap_or(0);
     for variant in variants {
-        lengthen(variant, extra_seconds as u64 * SECOND);
+        lengthen(variant, extra);
         variant.run.heal = false;
         let cut_off = cuts(variant).map(|cut| cut.host).collect::<Vec<_>>();
         if variant.incident.is_some() && !cut_off.is_empty() {
