@@ -18,6 +18,7 @@ use crate::availability::Availability;
 use crate::confidence::clopper_pearson;
 use crate::results::CampaignVerdict;
 use model::history::Property;
+use model::holders::Protected;
 use scenarios::{Judgement, Ruling, Scenario, Tested, Wait, moments, unused};
 use serde::Serialize;
 
@@ -178,6 +179,9 @@ pub struct Column {
     /// Whether its harm may be smaller only because power management leaves a fenced host running.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub cannot_fence: bool,
+    /// Whether all volume groups have one.
+    #[serde(skip)]
+    pub has_kill_command: bool,
     /// The share of the runs in which a host lost its leases.
     pub lost_leases: Estimate,
     /// The same share if the outage of an incident begins at its logged moment. `None`: there is no such outage.
@@ -200,9 +204,9 @@ pub struct Column {
     pub restart_median_seconds: Option<Estimate>,
     /// The machines, or else the leases, that were still down when a run ended.
     pub still_down: Estimate,
-    /// Whether `still_down` is more than random faults shortly before the end can explain.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub fails_to_recover: bool,
+    /// What is still down for longer than a fault shortly before the end can explain.
+    #[serde(skip)]
+    pub stuck: Vec<Protected>,
     /// The share of the runs with a split brain, however short.
     pub split_brains: Estimate,
     /// See [`Harm::two_owners`].
@@ -262,6 +266,7 @@ impl Column {
             needs_fencing: false,
             fences_itself: false,
             cannot_fence: false,
+            has_kill_command: false,
             lost_leases: Estimate::lost_leases(runs),
             lost_leases_at_logged_moment: None,
             killed: mean(|run| run.killed as f64),
@@ -273,7 +278,7 @@ impl Column {
             downtime_99_seconds: Estimate::quantile(runs, |run| &run.downtimes, 0.99),
             restart_median_seconds: Estimate::quantile(runs, |run| &run.restarts, 0.5),
             still_down: mean(|run| run.downtimes.iter().filter(|wait| matches!(wait, Wait::Longer(_))).count() as f64),
-            fails_to_recover: false,
+            stuck: Vec::new(),
             split_brains: Estimate::share(runs, Harm::has_split_brain),
             two_owners_seconds: mean(|run| run.two_owners as f64 / 1e6),
             volumes_written_twice: has_volumes.then(|| mean(|run| run.written_twice as f64)),
@@ -305,6 +310,11 @@ impl Column {
     /// Returns its measures of split brain, the weightiest first.
     fn split_brain(&self) -> (f64, f64, bool) {
         (self.two_owners_seconds.value, self.split_brains.value, self.gate_has_split_brain)
+    }
+
+    /// Whether hosts lost their leases without being reset.
+    fn outlives_locks(&self) -> bool {
+        self.lost_leases.value > self.resets.value
     }
 
     fn is_hazardous(&self) -> bool {

@@ -310,8 +310,8 @@ impl<'a> Work<'a> {
             return Err(Stop::NoVolume { reasons: column.not_tested });
         }
         let lost_leases_at_logged_moment = is_replay.then(|| Estimate::lost_leases(&logged));
-        let fails_to_recover = recovery::fails(&runs, variant);
-        Ok((Column { lost_leases_at_logged_moment, fails_to_recover, ..self.with_timeouts(column, variant) }, runs))
+        let stuck = recovery::stuck(&runs, variant);
+        Ok((Column { lost_leases_at_logged_moment, stuck, ..self.with_timeouts(column, variant) }, runs))
     }
 
     /// Returns the experiment that `gate --set` makes. `None`: the scenario is built in, or has logged resets that other
@@ -334,6 +334,7 @@ impl<'a> Work<'a> {
             adoption_fails: groups.iter().any(|group| group.adopt && (group.persist || hangs)),
             needs_fencing: lacks_timeout(variant),
             fences_itself: lacks_timeout(variant) && !stays_blocked(variant),
+            has_kill_command: groups.iter().all(|group| group.kill_command.is_some()),
             cannot_fence: self.cannot_fence(variant),
             can_reset_hosts: hazards.contains(&Hazard::LongWait),
             hazard: hazards.iter().find(has_no_mark).map(|it| it.words()),

@@ -321,12 +321,17 @@ fn no_setting_wins_by_leaving_a_vm_down() {
         (fenced, "power_management=none"),
         (format!("{KILLED_IF_PAUSED}\n{LONG_OUTAGE}"), "resume=leave"),
         (format!("{KILLED_IF_PAUSED}\n{LONG_OUTAGE}"), "resume=leave --set no_path_retry=queue"),
+        (format!("{KILLED_IF_PAUSED}\n{LONG_OUTAGE}"), "resume=leave --set resume=kill,torn=100000"),
+        (
+            format!("{KILLED_IF_PAUSED}\n{LONG_OUTAGE}\nfaults.power-loss = {{ lasts = '15min', hosts = ['C'] }}"),
+            "resume=leave",
+        ),
         (incident, "io_timeout=20,resume=leave"),
         (format!("{KILLED_IF_PAUSED}\nfaults.cut = {{ every = '3min', lasts = '200s' }}"), "resume=leave"),
     ] {
         let (found, said) = against_file("what-if-left-down", &text, &format!("{choice} --seeds 20"));
         assert!(found["best"].is_null() && !said.contains("would have saved"), "{said}");
-        for words in ["does not fully recover", "^ no recovery", "web stays down more often"] {
+        for words in ["but leaves web down", "^ no recovery", "web can stay down"] {
             assert!(said.contains(words), "{words}: {said}");
         }
     }
@@ -355,9 +360,39 @@ fn an_untested_setting_with_fewer_kills_does_not_lose_on_a_lesser_harm() {
 
 #[test]
 fn a_run_that_ends_during_a_random_outage_costs_no_setting_its_win() {
+    // The second VM stays down with any setting.
     let text = format!(
-        "vm = [{LEASED}]\nfaults.mix = 'uniform'\nfaults.cut = {{ every = '4min', lasts = '100s', hosts = ['A'] }}"
+        "vm = [{LEASED}, {{ on = 'C' }}]\nevent = [{{ at = '2min', host = 'C', do = 'power-loss' }}]\n\
+         faults.mix = 'uniform'\nfaults.cut = {{ every = '4min', lasts = '100s', hosts = ['A'] }}"
     );
     let (found, said) = against_file("what-if-cut-short", &text, "io_timeout=20 --seeds 40");
-    assert!(said.contains("stays down more often") && found["best"] == "io_timeout=20", "{said}");
+    assert!(said.contains("still down at the end more often") && found["best"] == "io_timeout=20", "{said}");
+}
+
+#[test]
+fn a_vm_that_stays_paused_in_an_incident_was_not_saved() {
+    let text = format!(
+        "vm = [{LEASED}, {{ on = 'A', resume = 'leave' }}]\nevent = [{OUTAGE}]\n\
+         incident = {{ lost = true, time = '15:23:42', outage = [{{ lasts = '100s' }}] }}"
+    );
+    let (_, said) = against_file("what-if-not-saved", &text, "io_timeout=20 --seeds 4");
+    assert!(said.contains("would have kept the leases, but not all VMs"), "{said}");
+    let choices = "io_timeout=17 --set io_timeout=20,no_path_retry=28 --seeds 12";
+    let (found, said) = against_file("what-if-not-saved", &text, choices);
+    assert_eq!(found["best"], "io_timeout=20,no_path_retry=28", "{said}");
+}
+
+#[test]
+fn a_volume_that_stays_active_without_its_lock_is_no_gain() {
+    let text =
+        format!("volume_group = [{{ name = 'vg' }}]\nvolume = [{{ name = 'data', on = 'A' }}]\nevent = [{OUTAGE}]");
+    let (found, said) = against_file("what-if-unlocked", &text, "kill_command=true --seeds 12");
+    assert!(found["best"] == "kill_command=true" && said.contains("still down at the end more often"), "{said}");
+}
+
+#[test]
+fn a_restart_at_its_logged_time_is_not_held_against_a_longer_timeout() {
+    let arguments = "what-if ROOT/tests/released/stored/stories/incident-outage.toml --set io_timeout=20 --seeds 30";
+    let said = stdout(&leaselab_in(&folder("what-if-logged-restart"), arguments));
+    assert!(said.contains("Never restarted") && !said.contains("no recovery"), "{said}");
 }

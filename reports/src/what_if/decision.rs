@@ -145,6 +145,7 @@ impl Comparison {
         }
         contest.prefer("keeps the leases in such an outage", |column| column.is_enough);
         contest.prefer_least(Kind::LostLeases);
+        contest.keep(Reason::Lacks("recovers more often"), |index| self.left_down(index).is_none());
         if let Some(advice) = self.advice.as_ref().filter(|advice| advice.survives_all) {
             // A longer io_timeout than the recommended one only delays each fail-over.
             let enough = contest
@@ -157,6 +158,10 @@ impl Comparison {
         contest.prefer_least(Kind::Killed);
         contest.prefer_least(Kind::Paused);
         if self.has_volumes {
+            // A volume that stays active without its lock has less downtime, but no protection.
+            if contest.candidates().any(|index| columns[index].outlives_locks() && !columns[index].has_kill_command) {
+                contest.prefer("stops writes to volumes that have lost their locks", |column| column.has_kill_command);
+            }
             contest.prefer_least(Kind::StillDown);
             contest.prefer_least(Kind::FailedWrites);
         }
@@ -179,11 +184,11 @@ impl Comparison {
             return Decision::Open;
         }
         if self.is_incident {
-            let words = if self.leaves_down(best) && columns[best].keeps_leases() {
+            let words = if self.left_down(best).is_some() && columns[best].keeps_leases() {
                 "would have kept the leases".to_owned()
-            } else if columns[best].saves() {
+            } else if columns[best].saves() && columns[best].stuck.is_empty() {
                 format!("would have saved the {things}")
-            } else if columns[best].keeps_leases_of_incident() {
+            } else if columns[best].saves() || columns[best].keeps_leases_of_incident() {
                 format!("would have kept the leases, but not all {things}")
             } else {
                 "would have avoided the reset, but not the loss of the locks".to_owned()
@@ -200,21 +205,19 @@ impl Comparison {
         }
     }
 
-    /// Whether something stays down with a column, but recovers with another that has no more split brain and meets the
+    /// Names something that stays down with a column, but recovers with another that has no more split brain and meets the
     /// limits as well. That one only shows that recovery is possible, so it need not be able to win.
-    pub(super) fn leaves_down(&self, index: usize) -> bool {
+    pub(super) fn left_down(&self, index: usize) -> Option<&str> {
         let column = &self.columns[index];
         let recovers = |(other, rival): (usize, &Column)| {
             let is_worse = rival.split_brain() > column.split_brain()
                 || self.differences.beats(Kind::BreaksLimits, index, other)
                 || column.passes_gate() && !rival.passes_gate();
-            rival.is_tested() && !is_worse && self.differences.gains(Kind::StillDown, other, index)
+            // What never ran is never down.
+            let has_run = rival.is_tested() || rival.restart_median_seconds.is_some();
+            self.differences.still_down(&column.stuck, index, other).filter(|_| has_run && !is_worse)
         };
-        column.fails_to_recover && self.columns.iter().enumerate().any(recovers)
-    }
-
-    pub(super) fn leader_without_recovery(&self) -> Option<usize> {
-        self.best().map(|(index, _)| index).filter(|index| self.leaves_down(*index))
+        self.columns.iter().enumerate().find_map(recovers)
     }
 
     /// Returns the columns whose runs could have shown a split brain.
@@ -272,7 +275,7 @@ impl Comparison {
         let has_hidden_price = |column: &Column| self.gives_up_timeout(column) || column.cannot_fence;
         self.best()
             .map(|(index, _)| index)
-            .filter(|index| !has_hidden_price(&self.columns[*index]) && !self.leaves_down(*index))
+            .filter(|index| !has_hidden_price(&self.columns[*index]) && self.left_down(*index).is_none())
     }
 
     /// Whether the leases of a column have no timeout, while those of another column have one.

@@ -21,7 +21,7 @@ impl Comparison {
             (self.gives_up_timeout(column), "needs fencing"),
             (self.has_more_split_brain(column), "more split brain"),
             (column.cannot_fence, "cannot fence"),
-            (self.leaves_down(index), "no recovery"),
+            (self.left_down(index).is_some(), "no recovery"),
             (self.winner() == Some(index) && column.lost_leases.value >= 1.0, "least bad"),
             (self.winner() == Some(index), "best"),
         ];
@@ -79,14 +79,12 @@ impl Comparison {
         let things = self.things();
         let was_lucky = |column: &Column| column.lost_leases_at_logged_moment.is_some_and(|lost| lost.value == 0.0);
         let dangerous = self.columns.iter().find(|column| column.can_reset_hosts);
-        let caveat = if self.leader_cannot_fence() {
-            ", but cannot fence"
-        } else if self.leader_without_recovery().is_some() {
-            ", but the cluster does not fully recover"
-        } else {
-            ""
+        let caveat = match self.best().and_then(|(index, _)| self.left_down(index)) {
+            _ if self.leader_cannot_fence() => ", but cannot fence".to_owned(),
+            Some(thing) => format!(", but leaves {thing} down"),
+            None => String::new(),
         };
-        match (self.best().map(|(index, reason)| (index, reason + caveat)), dangerous) {
+        match (self.best().map(|(index, reason)| (index, reason + &caveat)), dangerous) {
             (Some((index, reason)), None) => format!("{} {reason}", self.columns[index].name()),
             (Some((index, reason)), Some(other)) => {
                 format!("{} {reason}; {} can reset hosts", self.columns[index].name(), other.name_within())
@@ -205,9 +203,10 @@ impl Comparison {
         for column in self.columns.iter().filter(|column| !column.is_present() && self.has_more_split_brain(column)) {
             text += &format!(" These runs speak against {}: it had more split brain.", column.settings);
         }
-        if let Some(leader) = self.leader_without_recovery() {
-            let name = self.columns[leader].name_within();
-            text += &format!(" With {name}, recovery may need an operator.");
+        for (index, column) in self.columns.iter().enumerate() {
+            if let Some(thing) = self.left_down(index) {
+                text += &format!(" With {}, {thing} can stay down.", column.name_within());
+            }
         }
         text.extend(self.before_a_change().map(|warning| format!(" {warning}")));
         text

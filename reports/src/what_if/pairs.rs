@@ -202,6 +202,8 @@ struct Difference {
     harm: Kind,
     /// The VM, volume or lease. `None`: all together.
     of: Option<String>,
+    #[serde(skip)]
+    thing: Option<Protected>,
     mean: f64,
     /// Half the width of the interval around `mean`. `None`: there are too few runs.
     margin: Option<f64>,
@@ -224,7 +226,7 @@ impl Differences {
         for &(one, other) in &pairs {
             let count = runs[one].len() as f64;
             for harm in Kind::ALL {
-                let difference = |of: Option<String>, sums: Sums, tests: usize| {
+                let difference = |thing: Option<Protected>, sums: Sums, tests: usize| {
                     // With this addition, chance passes any of the tests no more often than a single one.
                     let variances = VARIANCES + 2.0 * (tests as f64).ln();
                     let spread = (sums.squares - sums.sum * sums.sum / count).max(0.0);
@@ -234,7 +236,8 @@ impl Differences {
                         settings: columns[one].settings.clone(),
                         against: columns[other].settings.clone(),
                         harm,
-                        of,
+                        of: thing.map(|thing| thing.name(setup)),
+                        thing,
                         mean: sums.sum / count,
                         // The interval has the means from which the sum would not be too far away.
                         margin: (count > variances).then(|| (variances * spread / count / (count - variances)).sqrt()),
@@ -247,7 +250,7 @@ impl Differences {
                     all.push(difference(None, in_all, pairs.len()));
                 }
                 for (thing, sums) in &of_things {
-                    all.push(difference(Some(thing.name(setup)), *sums, pairs.len() * of_things.len()));
+                    all.push(difference(Some(*thing), *sums, pairs.len() * of_things.len()));
                 }
             }
         }
@@ -266,7 +269,7 @@ impl Differences {
     }
 
     /// Whether `one` has clearly less of a harm than `other`, in all or for some thing.
-    pub(super) fn gains(&self, kind: Kind, one: usize, other: usize) -> bool {
+    fn gains(&self, kind: Kind, one: usize, other: usize) -> bool {
         self.between(kind, one, other).any(|(difference, more)| difference.is_clear && more < 0.0)
     }
 
@@ -279,6 +282,14 @@ impl Differences {
     /// Whether some things clearly gain with `one` in place of `other`, and some clearly lose.
     pub(super) fn is_trade(&self, kind: Kind, one: usize, other: usize) -> bool {
         self.gains(kind, one, other) && self.gains(kind, other, one)
+    }
+
+    /// Names one of these `things` that is still down clearly more often with `one` than with `other`.
+    pub(super) fn still_down(&self, things: &[Protected], one: usize, other: usize) -> Option<&str> {
+        let (difference, _) = self.between(Kind::StillDown, one, other).find(|(difference, more)| {
+            difference.is_clear && *more > 0.0 && difference.thing.is_some_and(|thing| things.contains(&thing))
+        })?;
+        difference.of.as_deref()
     }
 
     /// Whether no harm differs clearly between two columns.
@@ -299,8 +310,7 @@ impl Comparison {
     #[doc(hidden)]
     pub fn pairs_with(&self, has_details: bool) -> Vec<String> {
         let (winner, all) = (self.winner(), &self.differences);
-        let leader = winner.or(self.leader_without_recovery());
-        let first = leader.unwrap_or(0);
+        let first = winner.unwrap_or(0);
         let others = (0..self.columns.len()).filter(|index| *index != first);
         let order = [first].into_iter().chain(others).collect::<Vec<_>>();
         let mut sentences = Vec::new();
@@ -312,7 +322,7 @@ impl Comparison {
                 }
                 for kind in [Kind::Killed, Kind::StillDown, Kind::DowntimeSeconds] {
                     let is_detail = one == first && kind == Kind::DowntimeSeconds;
-                    let is_price = leader == Some(one) && all.gains(kind, other, one);
+                    let is_price = winner == Some(one) && all.gains(kind, other, one);
                     if (all.is_trade(kind, one, other) || is_price || has_details && is_detail)
                         && let Some(sentence) = self.sentence(kind, one, other)
                     {
@@ -360,7 +370,7 @@ impl Difference {
         let digits = if mean < 1.0 { 2 } else { 0 };
         match (self.harm, self.margin) {
             (Kind::Killed, _) => format!("{of} is killed {less} often"),
-            (Kind::StillDown, _) => format!("{of} stays down {less} often"),
+            (Kind::StillDown, _) => format!("{of} is still down at the end {less} often"),
             _ if self.is_cut_short => format!("{of} is down for {less} time"),
             (_, Some(margin)) if margin < mean => {
                 let (low, high) = (mean - margin, mean + margin);
