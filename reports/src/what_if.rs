@@ -17,6 +17,7 @@ use crate::account::Harm;
 use crate::availability::Availability;
 use crate::confidence::clopper_pearson;
 use crate::results::CampaignVerdict;
+use model::harm::Kill;
 use model::history::Property;
 use model::holders::Protected;
 use scenarios::{Judgement, Ruling, Scenario, Tested, Wait, moments, unused};
@@ -179,9 +180,12 @@ pub struct Column {
     /// Whether its harm may be smaller only because power management leaves a fenced host running.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub cannot_fence: bool,
-    /// Whether all volume groups have one.
+    /// The longest time that a kill command takes. `None`: a volume group has none.
     #[serde(skip)]
-    pub has_kill_command: bool,
+    pub kill_command_micros: Option<u64>,
+    /// Whether a host lost its leases in any run, and was not reset afterwards.
+    #[serde(skip)]
+    pub outlives_locks: bool,
     /// The share of the runs in which a host lost its leases.
     pub lost_leases: Estimate,
     /// The same share if the outage of an incident begins at its logged moment. `None`: there is no such outage.
@@ -229,6 +233,11 @@ fn verdict_of(ruling: Ruling) -> CampaignVerdict {
     }
 }
 
+fn outlives_locks(run: &Harm) -> bool {
+    let is_reset = |kill: &Kill| run.details.resets.iter().any(|(at, host)| *host == kill.host && *at >= kill.at);
+    run.has_lost_leases && (run.resets == 0 || !run.details.kills.iter().all(is_reset))
+}
+
 impl Column {
     /// Estimates each figure from the harm of one or more runs of the `variant` of the `original` scenario that has
     /// these settings. The caller adds what it knows about the timeouts.
@@ -266,7 +275,8 @@ impl Column {
             needs_fencing: false,
             fences_itself: false,
             cannot_fence: false,
-            has_kill_command: false,
+            kill_command_micros: None,
+            outlives_locks: runs.iter().any(outlives_locks),
             lost_leases: Estimate::lost_leases(runs),
             lost_leases_at_logged_moment: None,
             killed: mean(|run| run.killed as f64),
@@ -310,11 +320,6 @@ impl Column {
     /// Returns its measures of split brain, the weightiest first.
     fn split_brain(&self) -> (f64, f64, bool) {
         (self.two_owners_seconds.value, self.split_brains.value, self.gate_has_split_brain)
-    }
-
-    /// Whether hosts lost their leases without being reset.
-    fn outlives_locks(&self) -> bool {
-        self.lost_leases.value > self.resets.value
     }
 
     fn is_hazardous(&self) -> bool {

@@ -384,10 +384,15 @@ fn a_vm_that_stays_paused_in_an_incident_was_not_saved() {
 
 #[test]
 fn a_volume_that_stays_active_without_its_lock_is_no_gain() {
-    let text =
-        format!("volume_group = [{{ name = 'vg' }}]\nvolume = [{{ name = 'data', on = 'A' }}]\nevent = [{OUTAGE}]");
-    let (found, said) = against_file("what-if-unlocked", &text, "kill_command=true --seeds 12");
-    assert!(found["best"] == "kill_command=true" && said.contains("still down at the end more often"), "{said}");
+    let reset = "{ at = '10min', host = 'C', do = 'kill-daemon' }";
+    for (event, rival) in [("", "false"), (reset, "false"), ("", "true,kill_command_takes=90s")] {
+        let text = format!(
+            "volume_group = [{{ name = 'vg' }}]\nvolume = [{{ name = 'data', on = 'A' }}]\nevent = [{OUTAGE}, {event}]"
+        );
+        let choices = format!("kill_command={rival} --set kill_command=true --seeds 12");
+        let (found, said) = against_file("what-if-unlocked", &text, &choices);
+        assert!(found["best"] == "kill_command=true" && said.contains("lost their locks and were not reset"), "{said}");
+    }
 }
 
 #[test]

@@ -30,8 +30,9 @@ struct Contest<'a> {
     losers: Vec<usize>,
     /// The columns that were both left when a harm was compared, although each is better for some thing.
     trades: Vec<(usize, usize)>,
-    /// The columns that an untested one has beaten before anything spoke for them. A lesser harm must not make them best.
+    /// The columns that an untested one has beaten before any tested one lost. A lesser harm must not make them best.
     outdone: Vec<usize>,
+    has_tested_loser: bool,
 }
 
 impl Contest<'_> {
@@ -47,6 +48,7 @@ impl Contest<'_> {
         }
         let (kept, losers) = self.left.iter().partition::<Vec<usize>, _>(|index| good(**index));
         self.left = kept;
+        self.has_tested_loser |= losers.iter().any(|index| self.comparison.columns[*index].is_tested());
         if self.reason.is_none() && !losers.is_empty() {
             (self.reason, self.losers) = (Some(reason), losers);
         }
@@ -66,6 +68,16 @@ impl Contest<'_> {
         }
     }
 
+    /// A volume that stays writable without its lock has less downtime, but no protection.
+    fn prefer_kill_command(&mut self) {
+        let candidates = self.candidates().map(|index| &self.comparison.columns[index]).collect::<Vec<_>>();
+        if candidates.iter().any(|column| column.availability.kills > 0 && column.lost_leases.value > 0.0) {
+            let fastest = candidates.iter().filter_map(|column| column.kill_command_micros).min();
+            self.prefer("has a kill command for lost locks", |column| column.kill_command_micros.is_some());
+            self.prefer("has a faster kill command", |column| column.kill_command_micros == fastest);
+        }
+    }
+
     /// Rules out the columns that have clearly more of a harm than a candidate.
     fn prefer_least(&mut self, kind: Kind) {
         let (differences, rivals) = (&self.comparison.differences, self.candidates().collect::<Vec<_>>());
@@ -73,7 +85,7 @@ impl Contest<'_> {
         let left = self.candidates().collect::<Vec<_>>();
         for &one in &left {
             let outdoes = |other: &usize| !left.contains(other) && differences.beats(kind, *other, one);
-            if self.reason.is_none() && self.left.iter().any(outdoes) {
+            if !self.has_tested_loser && self.left.iter().any(outdoes) {
                 self.outdone.push(one);
             }
             self.trades.extend(
@@ -134,6 +146,7 @@ impl Comparison {
             losers: Vec::new(),
             trades: Vec::new(),
             outdone: Vec::new(),
+            has_tested_loser: false,
         };
         contest.prefer_least(Kind::TwoOwnersSeconds);
         contest.prefer_least(Kind::SplitBrains);
@@ -158,10 +171,7 @@ impl Comparison {
         contest.prefer_least(Kind::Killed);
         contest.prefer_least(Kind::Paused);
         if self.has_volumes {
-            // A volume that stays active without its lock has less downtime, but no protection.
-            if contest.candidates().any(|index| columns[index].outlives_locks() && !columns[index].has_kill_command) {
-                contest.prefer("stops writes to volumes that have lost their locks", |column| column.has_kill_command);
-            }
+            contest.prefer_kill_command();
             contest.prefer_least(Kind::StillDown);
             contest.prefer_least(Kind::FailedWrites);
         }

@@ -141,7 +141,7 @@ impl Comparison {
                          one lease.";
             cautions.push(order.to_owned());
         }
-        if self.has_volumes && self.columns.iter().any(Column::outlives_locks) {
+        if self.has_volumes && self.columns.iter().any(|column| column.outlives_locks) {
             cautions.push(format!(
                 "Some hosts lost their locks and were not reset, as happens with `lvmlockctl_kill_command` in \
                  lvm.conf, or if the storage returns before the watchdog fires. Their locks do not come back, and \
