@@ -180,9 +180,9 @@ pub struct Column {
     /// Whether its harm may be smaller only because power management leaves a fenced host running.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub cannot_fence: bool,
-    /// The longest time that a kill command takes. `None`: a volume group has none.
+    /// The mean time of the kill command of each volume group. `None`: it has none.
     #[serde(skip)]
-    pub kill_command_micros: Option<u64>,
+    pub kill_command_micros: Vec<Option<u64>>,
     /// Whether a host lost its leases in any run, and was not reset afterwards.
     #[serde(skip)]
     pub outlives_locks: bool,
@@ -275,7 +275,12 @@ impl Column {
             needs_fencing: false,
             fences_itself: false,
             cannot_fence: false,
-            kill_command_micros: None,
+            kill_command_micros: variant
+                .lvm
+                .groups
+                .iter()
+                .map(|group| group.kill_command.map(|takes| takes.low.midpoint(takes.high)))
+                .collect(),
             outlives_locks: runs.iter().any(outlives_locks),
             lost_leases: Estimate::lost_leases(runs),
             lost_leases_at_logged_moment: None,
@@ -320,6 +325,14 @@ impl Column {
     /// Returns its measures of split brain, the weightiest first.
     fn split_brain(&self) -> (f64, f64, bool) {
         (self.two_owners_seconds.value, self.split_brains.value, self.gate_has_split_brain)
+    }
+
+    /// Whether volumes lost their locks, and a group lacks the `other` column's kill command or takes over twice as long.
+    fn protects_less_than(&self, other: &Column) -> bool {
+        let mut pairs = self.kill_command_micros.iter().zip(&other.kill_command_micros);
+        self.availability.kills > 0
+            && self.lost_leases.value > 0.0
+            && pairs.any(|(own, other)| other.is_some_and(|other| own.is_none_or(|own| own / 2 > other)))
     }
 
     fn is_hazardous(&self) -> bool {

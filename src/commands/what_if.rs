@@ -334,7 +334,6 @@ impl<'a> Work<'a> {
             adoption_fails: groups.iter().any(|group| group.adopt && (group.persist || hangs)),
             needs_fencing: lacks_timeout(variant),
             fences_itself: lacks_timeout(variant) && !stays_blocked(variant),
-            kill_command_micros: groups.iter().try_fold(0, |most, group| Some(group.kill_command?.high.max(most))),
             cannot_fence: self.cannot_fence(variant),
             can_reset_hosts: hazards.contains(&Hazard::LongWait),
             hazard: hazards.iter().find(has_no_mark).map(|it| it.words()),

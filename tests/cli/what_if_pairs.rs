@@ -385,13 +385,16 @@ fn a_vm_that_stays_paused_in_an_incident_was_not_saved() {
 #[test]
 fn a_volume_that_stays_active_without_its_lock_is_no_gain() {
     let reset = "{ at = '10min', host = 'C', do = 'kill-daemon' }";
-    for (event, rival) in [("", "false"), (reset, "false"), ("", "true,kill_command_takes=90s")] {
+    for (standby, event, rival) in
+        [("", "", "false"), ("", reset, "false"), (", standby = ['B']", "", "true,kill_command_takes=90s")]
+    {
         let text = format!(
-            "volume_group = [{{ name = 'vg' }}]\nvolume = [{{ name = 'data', on = 'A' }}]\nevent = [{OUTAGE}, {event}]"
+            "volume_group = [{{ name = 'vg' }}]\nvolume = [{{ name = 'data', on = 'A'{standby} }}]\n\
+             event = [{{ at = '2min', host = 'A', do = 'cut', lasts = '100s' }}, {event}]"
         );
-        let choices = format!("kill_command={rival} --set kill_command=true --seeds 12");
+        let choices = format!("kill_command={rival} --set kill_command=true --seeds 24");
         let (found, said) = against_file("what-if-unlocked", &text, &choices);
-        assert!(found["best"] == "kill_command=true" && said.contains("lost their locks and were not reset"), "{said}");
+        assert!(found["best"].is_null() && said.contains("lost their locks and were not reset"), "{said}");
     }
 }
 

@@ -30,7 +30,8 @@ struct Contest<'a> {
     losers: Vec<usize>,
     /// The columns that were both left when a harm was compared, although each is better for some thing.
     trades: Vec<(usize, usize)>,
-    /// The columns that an untested one has beaten before any tested one lost. A lesser harm must not make them best.
+    /// The columns that a lesser harm must not make the best: an untested one has beaten them before any tested one
+    /// lost, or another has a better kill command.
     outdone: Vec<usize>,
     has_tested_loser: bool,
 }
@@ -68,14 +69,16 @@ impl Contest<'_> {
         }
     }
 
-    /// A volume that stays writable without its lock has less downtime, but no protection.
+    /// A volume that stays writable without its lock has less downtime, which must not make its column the best. The
+    /// runs do not measure the protection, so that alone makes no column the best either.
     fn prefer_kill_command(&mut self) {
-        let candidates = self.candidates().map(|index| &self.comparison.columns[index]).collect::<Vec<_>>();
-        if candidates.iter().any(|column| column.availability.kills > 0 && column.lost_leases.value > 0.0) {
-            let fastest = candidates.iter().filter_map(|column| column.kill_command_micros).min();
-            self.prefer("has a kill command for lost locks", |column| column.kill_command_micros.is_some());
-            self.prefer("has a faster kill command", |column| column.kill_command_micros == fastest);
+        let columns = &self.comparison.columns;
+        let is_weaker = |one: &usize| self.candidates().any(|other| columns[*one].protects_less_than(&columns[other]));
+        let weaker = self.candidates().filter(is_weaker).collect::<Vec<_>>();
+        if self.reason.is_some() || self.comparison.is_incident {
+            self.keep(Reason::Lacks("has a kill command"), |index| !weaker.contains(&index));
         }
+        self.outdone.extend(weaker);
     }
 
     /// Rules out the columns that have clearly more of a harm than a candidate.
