@@ -29,6 +29,9 @@ const LIMITS_ON_TIME: [Property; 2] = [Property::Up, Property::Reactivation];
 /// The normal distribution has 95 % of its values within this many standard deviations.
 const SPREAD: f64 = 1.96;
 
+/// Kill commands whose times differ by at most this many microseconds count as equal.
+const KILL_COMMAND_SLACK: u64 = 10_000_000;
+
 /// A figure with its interval.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize)]
 pub struct Estimate {
@@ -327,12 +330,14 @@ impl Column {
         (self.two_owners_seconds.value, self.split_brains.value, self.gate_has_split_brain)
     }
 
-    /// Whether volumes lost their locks, and a group lacks the `other` column's kill command or takes over twice as long.
+    /// Whether a group lacks the `other` column's kill command, or has a much slower one. That counts if volumes lost
+    /// their locks, or if `other` "can reset hosts": only a column with a kill command gets that mark.
     fn protects_less_than(&self, other: &Column) -> bool {
         let mut pairs = self.kill_command_micros.iter().zip(&other.kill_command_micros);
-        self.availability.kills > 0
-            && self.lost_leases.value > 0.0
-            && pairs.any(|(own, other)| other.is_some_and(|other| own.is_none_or(|own| own / 2 > other)))
+        (self.availability.kills > 0 && self.lost_leases.value > 0.0 || other.can_reset_hosts)
+            && pairs.any(|(own, other)| {
+                other.is_some_and(|other| own.is_none_or(|own| own.saturating_sub(other) > KILL_COMMAND_SLACK))
+            })
     }
 
     fn is_hazardous(&self) -> bool {

@@ -70,10 +70,11 @@ impl Contest<'_> {
     }
 
     /// A volume that stays writable without its lock has less downtime, which must not make its column the best. The
-    /// runs do not measure the protection, so that alone makes no column the best either.
+    /// runs do not measure the protection, so it only decides among columns that have already beaten another.
     fn prefer_kill_command(&mut self) {
         let columns = &self.comparison.columns;
-        let is_weaker = |one: &usize| self.candidates().any(|other| columns[*one].protects_less_than(&columns[other]));
+        let rivals = || self.candidates().chain((0..columns.len()).filter(|index| columns[*index].can_reset_hosts));
+        let is_weaker = |one: &usize| rivals().any(|other| columns[*one].protects_less_than(&columns[other]));
         let weaker = self.candidates().filter(is_weaker).collect::<Vec<_>>();
         if self.reason.is_some() || self.comparison.is_incident {
             self.keep(Reason::Lacks("has a kill command"), |index| !weaker.contains(&index));
@@ -209,10 +210,10 @@ impl Comparison {
             Decision::Best(best, words)
         } else if contest.trades.iter().any(|(one, _)| *one == best) {
             Decision::Trade
-        } else if is_rest_dangerous && !columns[best].cannot_fence {
-            Decision::Best(best, "is the only choice left".to_owned())
         } else if contest.outdone.contains(&best) {
             Decision::Open
+        } else if is_rest_dangerous && !columns[best].cannot_fence {
+            Decision::Best(best, "is the only choice left".to_owned())
         } else {
             contest.words_for(best).map_or(Decision::Open, |words| Decision::Best(best, words))
         }

@@ -208,6 +208,11 @@ impl Comparison {
                 text += &format!(" With {}, {thing} can stay down.", column.name_within());
             }
         }
+        let protects_less = |column: &Column| self.columns.iter().any(|other| column.protects_less_than(other));
+        if self.winner().is_none() && self.columns.iter().any(protects_less) {
+            text += " Without a fast kill command, a volume stays writable after it loses its lock. The table does not \
+                     count that risk.";
+        }
         text.extend(self.before_a_change().map(|warning| format!(" {warning}")));
         text
     }
