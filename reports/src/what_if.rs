@@ -330,11 +330,11 @@ impl Column {
         (self.two_owners_seconds.value, self.split_brains.value, self.gate_has_split_brain)
     }
 
-    /// Whether a group lacks the `other` column's kill command, or has a much slower one. That counts if volumes lost
-    /// their locks, or if `other` "can reset hosts": only a column with a kill command gets that mark.
+    /// Whether volumes lost their locks, and a group lacks the `other` column's kill command or has a much slower one.
     fn protects_less_than(&self, other: &Column) -> bool {
         let mut pairs = self.kill_command_micros.iter().zip(&other.kill_command_micros);
-        (self.availability.kills > 0 && self.lost_leases.value > 0.0 || other.can_reset_hosts)
+        self.availability.kills > 0
+            && self.lost_leases.value > 0.0
             && pairs.any(|(own, other)| {
                 other.is_some_and(|other| own.is_none_or(|own| own.saturating_sub(other) > KILL_COMMAND_SLACK))
             })

@@ -73,8 +73,7 @@ impl Contest<'_> {
     /// runs do not measure the protection, so it only decides among columns that have already beaten another.
     fn prefer_kill_command(&mut self) {
         let columns = &self.comparison.columns;
-        let rivals = || self.candidates().chain((0..columns.len()).filter(|index| columns[*index].can_reset_hosts));
-        let is_weaker = |one: &usize| rivals().any(|other| columns[*one].protects_less_than(&columns[other]));
+        let is_weaker = |one: &usize| self.candidates().any(|other| columns[*one].protects_less_than(&columns[other]));
         let weaker = self.candidates().filter(is_weaker).collect::<Vec<_>>();
         if self.reason.is_some() || self.comparison.is_incident {
             self.keep(Reason::Lacks("has a kill command"), |index| !weaker.contains(&index));

@@ -36,7 +36,7 @@ impl Work<'_> {
         lies(variant) && !self.file_and_variants().all(lies)
     }
 
-    fn file_and_variants(&self) -> impl Iterator<Item = &Scenario> {
+    pub(super) fn file_and_variants(&self) -> impl Iterator<Item = &Scenario> {
         self.variants.iter().chain([self.scenario])
     }
 

@@ -19,7 +19,19 @@ impl Work<'_> {
     /// Returns the hazards that speak against a variant.
     pub(super) fn hazards_of(&self, variant: &Scenario) -> Vec<Hazard> {
         let common = self.common_hazards();
-        Hazard::all_of(variant, self.profile).into_iter().filter(|it| !common.contains(it)).collect()
+        self.all_hazards(variant).into_iter().filter(|it| !common.contains(it)).collect()
+    }
+
+    /// A long wait is a hazard only with a kill command, because without one the host is reset anyway. So that dropping
+    /// the command does not look safer, a group is judged with one if it has one in the file or with any choice.
+    fn all_hazards(&self, scenario: &Scenario) -> Vec<Hazard> {
+        let mut judged = scenario.clone();
+        for other in self.file_and_variants() {
+            for (group, other) in judged.lvm.groups.iter_mut().zip(&other.lvm.groups) {
+                group.kill_command = group.kill_command.or(other.kill_command);
+            }
+        }
+        Hazard::all_of(&judged, self.profile)
     }
 
     /// Returns those that the file has anyway, and that no choice is about or removes.
@@ -28,9 +40,8 @@ impl Work<'_> {
             false => self.arguments.is_swept(key),
             true => *key == "no_path_retry" && self.choices.iter().any(|choice| choice.value(key).is_some()),
         };
-        let all_have =
-            |it: &Hazard| self.variants.iter().all(|variant| Hazard::all_of(variant, self.profile).contains(it));
-        Hazard::all_of(self.scenario, self.profile)
+        let all_have = |it: &Hazard| self.variants.iter().all(|variant| self.all_hazards(variant).contains(it));
+        self.all_hazards(self.scenario)
             .into_iter()
             .filter(|it| !causes(*it).iter().any(is_chosen) && all_have(it))
             .collect()
