@@ -409,7 +409,10 @@ fn a_restart_at_its_logged_time_is_not_held_against_a_longer_timeout() {
 fn endless_queueing_is_no_reason_to_drop_the_kill_command() {
     let text =
         format!("volume_group = [{{ name = 'vg' }}]\nvolume = [{{ name = 'data', on = 'A' }}]\nevent = [{OUTAGE}]");
-    let choices = "no_path_retry=queue --set no_path_retry=queue,kill_command=true --seeds 4";
-    let (found, said) = against_file("what-if-queued-kill", &text, choices);
-    assert!(found["best"].is_null() && said.contains("Without a fast kill command"), "{said}");
+    for retries in ["queue", "4"] {
+        let choices = format!("no_path_retry={retries} --set no_path_retry=queue,kill_command=true --seeds 4");
+        let (found, said) = against_file("what-if-queued-kill", &text, &choices);
+        assert!(found["best"].is_null() && said.contains("Without a fast kill command"), "{said}");
+        assert_eq!(found["columns"][0]["can_reset_hosts"], retries == "queue", "{said}");
+    }
 }

@@ -211,7 +211,7 @@ impl Comparison {
             Decision::Trade
         } else if contest.outdone.contains(&best) {
             Decision::Open
-        } else if is_rest_dangerous && !columns[best].cannot_fence {
+        } else if is_rest_dangerous && !columns[best].cannot_fence && !self.lacks_kill_command(&columns[best]) {
             Decision::Best(best, "is the only choice left".to_owned())
         } else {
             contest.words_for(best).map_or(Decision::Open, |words| Decision::Best(best, words))
@@ -294,6 +294,13 @@ impl Comparison {
     /// Whether the leases of a column have no timeout, while those of another column have one.
     pub(super) fn gives_up_timeout(&self, column: &Column) -> bool {
         column.needs_fencing && self.columns.iter().any(|other| !other.needs_fencing)
+    }
+
+    /// Whether a volume group has no kill command in this column, but has one in another.
+    fn lacks_kill_command(&self, column: &Column) -> bool {
+        let mut pairs =
+            self.columns.iter().flat_map(|other| column.kill_command_micros.iter().zip(&other.kill_command_micros));
+        pairs.any(|(own, other)| own.is_none() && other.is_some())
     }
 
     /// Whether adoption fails with the settings of a column, and not with those of all others. No figure shows that,

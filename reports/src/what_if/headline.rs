@@ -124,7 +124,7 @@ impl Comparison {
 
     /// Explains the mark "can reset hosts". `None`: no column has it.
     pub fn danger(&self) -> Option<String> {
-        let late = if self.has_volumes { "the kill command cannot end" } else { "a VM cannot be killed" };
+        let late = if self.has_volumes { "no kill command can end" } else { "a VM cannot be killed" };
         let text = format!(
             "With such settings, I/O waits for the storage so long that {late} in time. In a long outage, the watchdog \
              then resets its whole host. `leaselab tune` states the no_path_retry or the mount options that fit."
@@ -209,7 +209,8 @@ impl Comparison {
             }
         }
         let protects_less = |column: &Column| self.columns.iter().any(|other| column.protects_less_than(other));
-        if self.winner().is_none() && self.columns.iter().any(protects_less) {
+        let chosen = self.winner().map_or(&self.columns[..], |index| &self.columns[index..=index]);
+        if chosen.iter().any(protects_less) {
             text += " Without a fast kill command, a volume stays writable after it loses its lock. The table does not \
                      count that risk.";
         }
