@@ -28,6 +28,7 @@ use scenarios::origin::is_own;
 use scenarios::{
     Case, Experiment, ProfileName, RunKind, Runner, Scenario, Settings, Unused, unused, with_harm_of_witness,
 };
+use std::cell::OnceCell;
 use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -206,6 +207,8 @@ struct Work<'a> {
     /// Whether each run moves the outages.
     draws_moment: bool,
     advice: Option<Advice>,
+    /// Cached, because finding them visits every variant, and a grid has up to 1,000.
+    common_hazards: OnceCell<Vec<Hazard>>,
 }
 
 impl<'a> Work<'a> {
@@ -221,7 +224,17 @@ impl<'a> Work<'a> {
         // Without a timeout, no io_timeout decides whether an outage costs the leases.
         let wants_advice = is_about_timeout && !changes_length(choices) && !variants.iter().all(lacks_timeout);
         let advice = if wants_advice { advice_for(scenario, &variants, arguments.outage) } else { None };
-        Ok(Work { arguments, scenario, choices: choices.to_vec(), variants, profile, is_replay, draws_moment, advice })
+        Ok(Work {
+            arguments,
+            scenario,
+            choices: choices.to_vec(),
+            variants,
+            profile,
+            is_replay,
+            draws_moment,
+            advice,
+            common_hazards: OnceCell::new(),
+        })
     }
 
     /// Returns the warning with the lowest limit for an io_timeout that is compared or suggested. `None`: none needs one.

@@ -35,20 +35,18 @@ impl Work<'_> {
     }
 
     /// Returns those that the file has anyway, and that no choice is about or removes.
-    fn common_hazards(&self) -> Vec<Hazard> {
+    fn common_hazards(&self) -> &[Hazard] {
         let is_chosen = |key: &&str| match self.arguments.sweep.is_empty() {
             false => self.arguments.is_swept(key),
             true => *key == "no_path_retry" && self.choices.iter().any(|choice| choice.value(key).is_some()),
         };
         let all_have = |it: &Hazard| self.variants.iter().all(|variant| self.all_hazards(variant).contains(it));
-        self.all_hazards(self.scenario)
-            .into_iter()
-            .filter(|it| !causes(*it).iter().any(is_chosen) && all_have(it))
-            .collect()
+        let is_common = |it: &Hazard| !causes(*it).iter().any(is_chosen) && all_have(it);
+        self.common_hazards.get_or_init(|| self.all_hazards(self.scenario).into_iter().filter(is_common).collect())
     }
 
     pub(super) fn warnings_of_hazards(&self) -> Vec<String> {
-        let common = self.common_hazards().into_iter();
+        let common = self.common_hazards().iter();
         let mut all =
             common.map(|it| format!("Warning: with each of these settings, {}.", it.words())).collect::<Vec<_>>();
         let longest =

@@ -11,6 +11,7 @@ use reports::what_if::sweep::{Badness, Choice, Point, PointRuns, SweptFile};
 use reports::what_if::{Column, Comparison, Estimate};
 use scenarios::acceptance::Acceptance;
 use scenarios::{Experiment, RunId, RunKind, Scenario, Settings, SplitBrainSearch, moments};
+use std::cell::OnceCell;
 use std::ops::Range;
 use tune::hazard::is_open_after_upgrade;
 use tune::scripted;
@@ -60,8 +61,17 @@ impl<'a> FileSweep<'a> {
         }
         let variants = experiments.iter().map(|experiment| to_sample(experiment.scenario())).collect::<Vec<_>>();
         let draws_moment = variants.iter().any(moves_faults);
-        let work =
-            Work { arguments, scenario, choices: all, variants, profile, is_replay: false, draws_moment, advice: None };
+        let work = Work {
+            arguments,
+            scenario,
+            choices: all,
+            variants,
+            profile,
+            is_replay: false,
+            draws_moment,
+            advice: None,
+            common_hazards: OnceCell::new(),
+        };
         Ok(FileSweep {
             frame: work.empty_comparison(),
             work,
