@@ -416,3 +416,16 @@ fn endless_queueing_is_no_reason_to_drop_the_kill_command() {
         assert_eq!(found["columns"][0]["can_reset_hosts"], retries == "queue", "{said}");
     }
 }
+
+#[test]
+fn a_setting_without_the_kill_command_wins_only_if_it_is_safer_in_another_way() {
+    let text = "volume_group = [{ name = 'vg', kill_command = true }]\nvolume = [{ name = 'data', on = 'A' }]\n\
+                event = [{ at = '2min', host = 'A', do = 'cut', lasts = '92s' }]\nexpect.max_downtime = '3min'";
+    // The longer timeout loses the locks in fewer runs.
+    for (choice, wins) in [("kill_command=false", false), ("kill_command=false,io_timeout=13", true)] {
+        let (found, said) = against_file("what-if-unlocked-limit", text, &format!("{choice} --seeds 24"));
+        assert_eq!(found["best"].as_str(), wins.then_some(choice), "{said}");
+        assert!(said.contains("The gate passes with kill_command=false"), "{said}");
+        assert!(said.contains("Without a fast kill command"), "{said}");
+    }
+}

@@ -31,7 +31,7 @@ struct Contest<'a> {
     /// The columns that were both left when a harm was compared, although each is better for some thing.
     trades: Vec<(usize, usize)>,
     /// The columns that a lesser harm must not make the best: an untested one has beaten them before any tested one
-    /// lost, or another has a better kill command.
+    /// lost.
     outdone: Vec<usize>,
     has_tested_loser: bool,
 }
@@ -69,8 +69,8 @@ impl Contest<'_> {
         }
     }
 
-    /// A volume that stays writable without its lock has less downtime, which must not make its column the best. The
-    /// runs do not measure the protection, so it only decides among columns that have already beaten another.
+    /// The runs do not measure what a kill command protects, so it only decides among columns that have already beaten
+    /// another.
     fn prefer_kill_command(&mut self) {
         let columns = &self.comparison.columns;
         let is_weaker = |one: &usize| self.candidates().any(|other| columns[*one].protects_less_than(&columns[other]));
@@ -78,7 +78,6 @@ impl Contest<'_> {
         if self.reason.is_some() || self.comparison.is_incident {
             self.keep(Reason::Lacks("has a kill command"), |index| !weaker.contains(&index));
         }
-        self.outdone.extend(weaker);
     }
 
     /// Rules out the columns that have clearly more of a harm than a candidate.
@@ -209,7 +208,7 @@ impl Comparison {
             Decision::Best(best, words)
         } else if contest.trades.iter().any(|(one, _)| *one == best) {
             Decision::Trade
-        } else if contest.outdone.contains(&best) {
+        } else if contest.outdone.contains(&best) || self.gives_up_protection(best) {
             Decision::Open
         } else if is_rest_dangerous && !columns[best].cannot_fence && !self.lacks_kill_command(&columns[best]) {
             Decision::Best(best, "is the only choice left".to_owned())
@@ -294,6 +293,16 @@ impl Comparison {
     /// Whether the leases of a column have no timeout, while those of another column have one.
     pub(super) fn gives_up_timeout(&self, column: &Column) -> bool {
         column.needs_fencing && self.columns.iter().any(|other| !other.needs_fencing)
+    }
+
+    /// Whether a column protects its volumes less than another, without being safer in another way. Downtime and limits
+    /// on it do not count: a volume that stays writable without its lock is not down.
+    fn gives_up_protection(&self, index: usize) -> bool {
+        let harms = [Kind::TwoOwnersSeconds, Kind::SplitBrains, Kind::Resets, Kind::LostLeases];
+        self.columns.iter().enumerate().any(|(other, rival)| {
+            self.columns[index].protects_less_than(rival)
+                && !harms.into_iter().any(|kind| self.differences.beats(kind, index, other))
+        })
     }
 
     /// Whether a volume group has no kill command in this column, but has one in another.
