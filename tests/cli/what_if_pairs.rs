@@ -418,14 +418,23 @@ fn endless_queueing_is_no_reason_to_drop_the_kill_command() {
 }
 
 #[test]
-fn a_setting_without_the_kill_command_wins_only_if_it_is_safer_in_another_way() {
-    let text = "volume_group = [{ name = 'vg', kill_command = true }]\nvolume = [{ name = 'data', on = 'A' }]\n\
-                event = [{ at = '2min', host = 'A', do = 'cut', lasts = '92s' }]\nexpect.max_downtime = '3min'";
-    // The longer timeout loses the locks in fewer runs.
-    for (choice, wins) in [("kill_command=false", false), ("kill_command=false,io_timeout=13", true)] {
-        let (found, said) = against_file("what-if-unlocked-limit", text, &format!("{choice} --seeds 24"));
-        assert_eq!(found["best"].as_str(), wins.then_some(choice), "{said}");
-        assert!(said.contains("The gate passes with kill_command=false"), "{said}");
-        assert!(said.contains("Without a fast kill command"), "{said}");
+fn a_weaker_kill_command_wins_only_if_its_setting_is_safer_in_another_way() {
+    let longer = "kill_command=false,io_timeout=13";
+    let (fewer_losses, open) = (format!("{longer} loses the fewest leases"), "No setting is clearly better");
+    let with_unsafe_rival = "kill_command=false --set kill_command_takes=15s --set kill_grace=58";
+    for (lasts, choices, seeds, headline) in [
+        ("92s", "kill_command=false", 12, open),
+        ("92s", longer, 24, &fewer_losses),
+        // It loses fewer leases here, too, but resets more hosts.
+        ("70s..180s", longer, 100, open),
+        ("5min", with_unsafe_rival, 12, "kill_command_takes=15s resets no hosts"),
+    ] {
+        let text = format!(
+            "volume_group = [{{ name = 'vg', kill_command = true }}]\nvolume = [{{ name = 'data', on = 'A' }}]\n\
+             event = [{{ at = '2min', host = 'A', do = 'cut', lasts = '{lasts}' }}]\nexpect.max_downtime = '4min'"
+        );
+        let (found, said) = against_file("what-if-unlocked-limit", &text, &format!("{choices} --seeds {seeds}"));
+        assert_eq!(found["best"].is_null(), headline == open, "{said}");
+        assert!(said.contains(headline) && said.contains("Without a fast kill command"), "{said}");
     }
 }

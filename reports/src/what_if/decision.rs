@@ -3,6 +3,9 @@
 use super::pairs::Kind;
 use super::{Column, Comparison};
 
+/// The harms that can justify a weaker kill command, the weightiest first.
+const SAFETY: [Kind; 4] = [Kind::TwoOwnersSeconds, Kind::SplitBrains, Kind::Resets, Kind::LostLeases];
+
 /// Why columns were ruled out.
 enum Reason {
     /// They lack what these words say.
@@ -100,8 +103,10 @@ impl Contest<'_> {
     /// not win. `None`: it is not clearly better than any that has lost.
     fn words_for(&self, best: usize) -> Option<String> {
         let Comparison { columns, differences, .. } = self.comparison;
+        let protects_less = self.losers.iter().any(|loser| columns[best].protects_less_than(&columns[*loser]));
         let kinds = match *self.reason.as_ref()? {
             Reason::Lacks(words) => return Some(words.to_owned()),
+            Reason::More(Kind::BreaksLimits) if protects_less => SAFETY.to_vec(),
             // The harm says more than that a limit on it was broken.
             Reason::More(Kind::BreaksLimits) => {
                 vec![Kind::Resets, Kind::Killed, Kind::FailedWrites, Kind::DowntimeSeconds, Kind::BreaksLimits]
@@ -295,14 +300,14 @@ impl Comparison {
         column.needs_fencing && self.columns.iter().any(|other| !other.needs_fencing)
     }
 
-    /// Whether a column protects its volumes less than another, without being safer in another way. Downtime and limits
+    /// Whether a column protects its volumes less than a rival, without being safer in another way. Downtime and limits
     /// on it do not count: a volume that stays writable without its lock is not down.
     fn gives_up_protection(&self, index: usize) -> bool {
-        let harms = [Kind::TwoOwnersSeconds, Kind::SplitBrains, Kind::Resets, Kind::LostLeases];
-        self.columns.iter().enumerate().any(|(other, rival)| {
-            self.columns[index].protects_less_than(rival)
-                && !harms.into_iter().any(|kind| self.differences.beats(kind, index, other))
-        })
+        let wins = |one, two| SAFETY.map(|kind| self.differences.beats(kind, one, two));
+        // Arrays compare in order, so the first clear difference decides.
+        let is_safer_than = |other| wins(index, other) > wins(other, index);
+        let mut rivals = self.columns.iter().enumerate().filter(|(_, rival)| self.may_win(rival));
+        rivals.any(|(other, rival)| self.columns[index].protects_less_than(rival) && !is_safer_than(other))
     }
 
     /// Whether a volume group has no kill command in this column, but has one in another.
