@@ -157,6 +157,9 @@ impl Comparison {
         };
         contest.prefer_least(Kind::TwoOwnersSeconds);
         contest.prefer_least(Kind::SplitBrains);
+        if self.is_incident {
+            contest.keep(Reason::Lacks("has a kill command"), |index| !self.gives_up_protection(index));
+        }
         contest.prefer_least(Kind::BreaksLimits);
         contest.prefer("passes the gate", Column::passes_gate);
         contest.prefer_least(Kind::Resets);
@@ -192,9 +195,12 @@ impl Comparison {
         if contest.left.windows(2).any(|pair| columns[pair[0]].is_caw != columns[pair[1]].is_caw) && !self.is_incident {
             return Decision::Open;
         }
-        // Of those that no figure tells apart, the one with the shortest median downtime comes first.
+        // Of those that no figure tells apart, one with a kill command comes first, then the shortest median downtime.
+        let lacks = |index: &usize| self.lacks_kill_command(&columns[*index]);
         let downtime = |index: &usize| columns[*index].downtime_median_seconds.map_or(0.0, |median| median.value);
-        let Some(best) = contest.candidates().min_by(|one, two| downtime(one).total_cmp(&downtime(two))) else {
+        let order =
+            |one: &usize, two: &usize| lacks(one).cmp(&lacks(two)).then(downtime(one).total_cmp(&downtime(two)));
+        let Some(best) = contest.candidates().min_by(order) else {
             return Decision::Open;
         };
         if self.has_more_split_brain(&columns[best]) {
