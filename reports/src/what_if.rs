@@ -330,14 +330,17 @@ impl Column {
         (self.two_owners_seconds.value, self.split_brains.value, self.gate_has_split_brain)
     }
 
-    /// Whether volumes lost their locks, and a group lacks the `other` column's kill command or has a much slower one.
+    /// Whether volumes lost their locks with a weaker kill command than the `other` column's.
     fn protects_less_than(&self, other: &Column) -> bool {
+        self.availability.kills > 0 && self.lost_leases.value > 0.0 && self.has_weaker_kill_command(other)
+    }
+
+    /// Whether a group lacks the `other` column's kill command, or has a much slower one.
+    fn has_weaker_kill_command(&self, other: &Column) -> bool {
         let mut pairs = self.kill_command_micros.iter().zip(&other.kill_command_micros);
-        self.availability.kills > 0
-            && self.lost_leases.value > 0.0
-            && pairs.any(|(own, other)| {
-                other.is_some_and(|other| own.is_none_or(|own| own.saturating_sub(other) > KILL_COMMAND_SLACK))
-            })
+        pairs.any(|(own, other)| {
+            other.is_some_and(|other| own.is_none_or(|own| own.saturating_sub(other) > KILL_COMMAND_SLACK))
+        })
     }
 
     fn is_hazardous(&self) -> bool {

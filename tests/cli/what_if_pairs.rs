@@ -440,15 +440,19 @@ fn a_weaker_kill_command_wins_only_if_its_setting_is_safer_in_another_way() {
 }
 
 #[test]
-fn of_two_settings_that_help_alike_in_an_incident_the_one_with_a_kill_command_wins() {
+fn of_two_settings_that_help_alike_in_an_incident_the_better_kill_command_wins() {
     let text = "volume_group = [{ name = 'vg' }]\nvolume = [{ name = 'data', on = 'A' }]\n\
                 event = [{ at = '2min', host = 'A', do = 'cut', lasts = '125s' }]\nexpect.max_downtime = '3min'\n\
                 incident = { lost = true, time = '15:23:42', outage = [{ lasts = '125s' }] }";
-    // The first timeout only avoids the reset, and the second keeps the locks.
-    for timeout in ["io_timeout=14", "io_timeout=25"] {
-        let protected = format!("{timeout},kill_command=true");
-        let choices = format!("io_timeout=8,no_path_retry=4 --set {timeout} --set {protected} --seeds 16");
+    // The shorter timeout only avoids the reset, and the longer one keeps the locks.
+    for (settings, winner) in [
+        (["io_timeout=14", "io_timeout=14,kill_command=true"], 1),
+        (["io_timeout=25", "io_timeout=25,kill_command=true"], 1),
+        (["io_timeout=25,kill_command=true,kill_command_takes=90s", "io_timeout=25,kill_command=true"], 1),
+        (["io_timeout=25", "io_timeout=25,kill_command=true,watchdog=300"], 0),
+    ] {
+        let choices = format!("io_timeout=8,no_path_retry=4 --set {} --seeds 16", settings.join(" --set "));
         let (found, said) = against_file("what-if-incident-twins", text, &choices);
-        assert_eq!(found["best"], protected, "{said}");
+        assert_eq!(found["best"], settings[winner], "{said}");
     }
 }

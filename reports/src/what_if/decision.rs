@@ -195,11 +195,16 @@ impl Comparison {
         if contest.left.windows(2).any(|pair| columns[pair[0]].is_caw != columns[pair[1]].is_caw) && !self.is_incident {
             return Decision::Open;
         }
-        // Of those that no figure tells apart, one with a kill command comes first, then the shortest median downtime.
-        let lacks = |index: &usize| self.lacks_kill_command(&columns[*index]);
+        // Of those that no figure tells apart, the better kill command comes first, then the shortest median downtime.
+        // The watchdog limits how long a command may take, so commands compare only at the same timeout.
+        let is_weaker = |index: &usize| {
+            let (own, mut rivals) = (&columns[*index], contest.candidates().map(|other| &columns[other]));
+            rivals.any(|rival| rival.watchdog == own.watchdog && own.has_weaker_kill_command(rival))
+        };
         let downtime = |index: &usize| columns[*index].downtime_median_seconds.map_or(0.0, |median| median.value);
-        let order =
-            |one: &usize, two: &usize| lacks(one).cmp(&lacks(two)).then(downtime(one).total_cmp(&downtime(two)));
+        let order = |one: &usize, two: &usize| {
+            is_weaker(one).cmp(&is_weaker(two)).then(downtime(one).total_cmp(&downtime(two)))
+        };
         let Some(best) = contest.candidates().min_by(order) else {
             return Decision::Open;
         };
