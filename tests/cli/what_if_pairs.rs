@@ -450,6 +450,7 @@ fn of_two_settings_that_help_alike_in_an_incident_the_better_kill_command_wins()
         (["io_timeout=25", "io_timeout=25,kill_command=true"], 1),
         (["io_timeout=25,kill_command=true,kill_command_takes=90s", "io_timeout=25,kill_command=true"], 1),
         (["io_timeout=25", "io_timeout=25,kill_command=true,watchdog=300"], 0),
+        (["io_timeout=25,watchdog=120", "io_timeout=25,kill_command=true"], 1),
     ] {
         let choices = format!("io_timeout=8,no_path_retry=4 --set {} --seeds 16", settings.join(" --set "));
         let (found, said) = against_file("what-if-incident-twins", text, &choices);

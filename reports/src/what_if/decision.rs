@@ -196,10 +196,12 @@ impl Comparison {
             return Decision::Open;
         }
         // Of those that no figure tells apart, the better kill command comes first, then the shortest median downtime.
-        // The watchdog limits how long a command may take, so commands compare only at the same timeout.
+        // A command is no reason to change the watchdog's timeout, which limits how long the command may take.
         let is_weaker = |index: &usize| {
             let (own, mut rivals) = (&columns[*index], contest.candidates().map(|other| &columns[other]));
-            rivals.any(|rival| rival.watchdog == own.watchdog && own.has_weaker_kill_command(rival))
+            rivals.any(|rival| {
+                [own.watchdog, self.watchdog].contains(&rival.watchdog) && own.has_weaker_kill_command(rival)
+            })
         };
         let downtime = |index: &usize| columns[*index].downtime_median_seconds.map_or(0.0, |median| median.value);
         let order = |one: &usize, two: &usize| {
