@@ -186,6 +186,9 @@ pub struct Column {
     /// The mean time of the kill command of each volume group. `None`: it has none.
     #[serde(skip)]
     pub kill_command_micros: Vec<Option<u64>>,
+    /// Whether it drops a kill command of the file, or makes it much slower.
+    #[serde(skip)]
+    pub weakens_kill_command: bool,
     /// Whether a host lost its leases in any run, and was not reset afterwards.
     #[serde(skip)]
     pub outlives_locks: bool,
@@ -236,6 +239,18 @@ fn verdict_of(ruling: Ruling) -> CampaignVerdict {
     }
 }
 
+/// See [`Column::kill_command_micros`].
+fn kill_commands(scenario: &Scenario) -> Vec<Option<u64>> {
+    scenario.lvm.groups.iter().map(|group| group.kill_command.map(|takes| takes.low.midpoint(takes.high))).collect()
+}
+
+/// Whether a group lacks the kill command that it has in `other`, or has a much slower one.
+fn is_weaker(own: &[Option<u64>], other: &[Option<u64>]) -> bool {
+    own.iter().zip(other).any(|(own, other)| {
+        other.is_some_and(|other| own.is_none_or(|own| own.saturating_sub(other) > KILL_COMMAND_SLACK))
+    })
+}
+
 fn outlives_locks(run: &Harm) -> bool {
     let is_reset = |kill: &Kill| run.details.resets.iter().any(|(at, host)| *host == kill.host && *at >= kill.at);
     run.has_lost_leases && (run.resets == 0 || !run.details.kills.iter().all(is_reset))
@@ -278,12 +293,8 @@ impl Column {
             needs_fencing: false,
             fences_itself: false,
             cannot_fence: false,
-            kill_command_micros: variant
-                .lvm
-                .groups
-                .iter()
-                .map(|group| group.kill_command.map(|takes| takes.low.midpoint(takes.high)))
-                .collect(),
+            kill_command_micros: kill_commands(variant),
+            weakens_kill_command: is_weaker(&kill_commands(variant), &kill_commands(original)),
             outlives_locks: runs.iter().any(outlives_locks),
             lost_leases: Estimate::lost_leases(runs),
             lost_leases_at_logged_moment: None,
@@ -335,12 +346,8 @@ impl Column {
         self.availability.kills > 0 && self.lost_leases.value > 0.0 && self.has_weaker_kill_command(other)
     }
 
-    /// Whether a group lacks the `other` column's kill command, or has a much slower one.
     fn has_weaker_kill_command(&self, other: &Column) -> bool {
-        let mut pairs = self.kill_command_micros.iter().zip(&other.kill_command_micros);
-        pairs.any(|(own, other)| {
-            other.is_some_and(|other| own.is_none_or(|own| own.saturating_sub(other) > KILL_COMMAND_SLACK))
-        })
+        is_weaker(&self.kill_command_micros, &other.kill_command_micros)
     }
 
     fn is_hazardous(&self) -> bool {

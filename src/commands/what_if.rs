@@ -251,6 +251,15 @@ impl<'a> Work<'a> {
         warnings.min().map(|(_, warning)| warning)
     }
 
+    /// `watchdog` is the shortest among the choices, so that the advised wait for storage is safe with each.
+    fn text_of_advice(&self, advice: &Advice, watchdog: f64) -> String {
+        let mut text = advice::paragraph(advice, self.scenario, watchdog);
+        if advice.raises() && self.file_and_variants().any(|it| scripted::setting(it).watchdog != watchdog) {
+            text += &format!(" These figures assume a watchdog timeout of {watchdog} s.");
+        }
+        text
+    }
+
     /// Returns the comparison before any run.
     fn empty_comparison(&self) -> Comparison {
         let Work { arguments, scenario, variants, advice, .. } = self;
@@ -274,7 +283,7 @@ impl<'a> Work<'a> {
             advice: advice.as_ref().filter(is_safe).map(|advice| Recommendation {
                 io_timeout: advice.io_timeout,
                 survives_all: advice.outlasting.is_none(),
-                text: advice::paragraph(advice, scenario, watchdog),
+                text: self.text_of_advice(advice, watchdog),
             }),
             warnings: of_timeouts
                 .chain(refused)

@@ -440,20 +440,24 @@ fn a_weaker_kill_command_wins_only_if_its_setting_is_safer_in_another_way() {
 }
 
 #[test]
-fn of_two_settings_that_help_alike_in_an_incident_the_better_kill_command_wins() {
-    let text = "volume_group = [{ name = 'vg' }]\nvolume = [{ name = 'data', on = 'A' }]\n\
-                event = [{ at = '2min', host = 'A', do = 'cut', lasts = '125s' }]\nexpect.max_downtime = '3min'\n\
-                incident = { lost = true, time = '15:23:42', outage = [{ lasts = '125s' }] }";
-    // The shorter timeout only avoids the reset, and the longer one keeps the locks.
-    for (settings, winner) in [
-        (["io_timeout=14", "io_timeout=14,kill_command=true"], 1),
-        (["io_timeout=25", "io_timeout=25,kill_command=true"], 1),
-        (["io_timeout=25,kill_command=true,kill_command_takes=90s", "io_timeout=25,kill_command=true"], 1),
-        (["io_timeout=25", "io_timeout=25,kill_command=true,watchdog=300"], 0),
-        (["io_timeout=25,watchdog=120", "io_timeout=25,kill_command=true"], 1),
+fn of_two_settings_that_help_alike_in_an_incident_the_safer_one_wins() {
+    // An io_timeout of 14 only avoids the reset, and 25 keeps the locks.
+    for (has_command, loser, winner) in [
+        (false, "14", "14,kill_command=true"),
+        (false, "25", "25,kill_command=true"),
+        (false, "25,kill_command=true,kill_command_takes=90s", "25,kill_command=true"),
+        (false, "25,kill_command=true,watchdog=300", "25"),
+        (true, "25,kill_command=false", "25,watchdog=120"),
     ] {
-        let choices = format!("io_timeout=8,no_path_retry=4 --set {} --seeds 16", settings.join(" --set "));
-        let (found, said) = against_file("what-if-incident-twins", text, &choices);
-        assert_eq!(found["best"], settings[winner], "{said}");
+        let text = format!(
+            "volume_group = [{{ name = 'vg', kill_command = {has_command} }}]\nvolume = [{{ name = 'lv', on = 'A' }}]\n\
+             event = [{{ at = '2min', host = 'A', do = 'cut', lasts = '125s' }}]\nexpect.max_downtime = '3min'\n\
+             incident = {{ lost = true, time = '15:23:42', outage = [{{ lasts = '125s' }}] }}"
+        );
+        let choices =
+            format!("io_timeout=8,no_path_retry=4 --set io_timeout={loser} --set io_timeout={winner} --seeds 16");
+        let (found, said) = against_file("what-if-incident-twins", &text, &choices);
+        assert_eq!(found["best"], format!("io_timeout={winner}"), "{said}");
+        assert_eq!(said.contains("assume a watchdog timeout of 60 s"), choices.contains("watchdog"), "{said}");
     }
 }

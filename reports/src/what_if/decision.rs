@@ -99,6 +99,23 @@ impl Contest<'_> {
         }
     }
 
+    /// Picks one of the candidates that no figure tells apart. A change that has shown no gain can still do harm in
+    /// another failure, so keeping the file's kill command and watchdog timeout comes first.
+    fn break_tie(&self) -> Option<usize> {
+        let Comparison { columns, watchdog, .. } = self.comparison;
+        let drawbacks = |own: &Column| {
+            // The watchdog limits how long a command may take.
+            let is_better = |rival: &Column| rival.watchdog == own.watchdog && own.has_weaker_kill_command(rival);
+            let has_better_rival = self.candidates().any(|other| is_better(&columns[other]));
+            (own.weakens_kill_command, own.watchdog != *watchdog, has_better_rival)
+        };
+        let downtime = |column: &Column| column.downtime_median_seconds.map_or(0.0, |median| median.value);
+        self.candidates().min_by(|one, two| {
+            let (one, two) = (&columns[*one], &columns[*two]);
+            drawbacks(one).cmp(&drawbacks(two)).then(downtime(one).total_cmp(&downtime(two)))
+        })
+    }
+
     /// Says what speaks for the `best` column. A superlative must be clear against all columns, also those that could
     /// not win. `None`: it is not clearly better than any that has lost.
     fn words_for(&self, best: usize) -> Option<String> {
@@ -195,19 +212,7 @@ impl Comparison {
         if contest.left.windows(2).any(|pair| columns[pair[0]].is_caw != columns[pair[1]].is_caw) && !self.is_incident {
             return Decision::Open;
         }
-        // Of those that no figure tells apart, the better kill command comes first, then the shortest median downtime.
-        // A command is no reason to change the watchdog's timeout, which limits how long the command may take.
-        let is_weaker = |index: &usize| {
-            let (own, mut rivals) = (&columns[*index], contest.candidates().map(|other| &columns[other]));
-            rivals.any(|rival| {
-                [own.watchdog, self.watchdog].contains(&rival.watchdog) && own.has_weaker_kill_command(rival)
-            })
-        };
-        let downtime = |index: &usize| columns[*index].downtime_median_seconds.map_or(0.0, |median| median.value);
-        let order = |one: &usize, two: &usize| {
-            is_weaker(one).cmp(&is_weaker(two)).then(downtime(one).total_cmp(&downtime(two)))
-        };
-        let Some(best) = contest.candidates().min_by(order) else {
+        let Some(best) = contest.break_tie() else {
             return Decision::Open;
         };
         if self.has_more_split_brain(&columns[best]) {
