@@ -107,7 +107,8 @@ impl Contest<'_> {
             // The watchdog limits how long a command may take.
             let is_better = |rival: &Column| rival.watchdog == own.watchdog && own.has_weaker_kill_command(rival);
             let has_better_rival = self.candidates().any(|other| is_better(&columns[other]));
-            (own.weakens_kill_command, own.watchdog != *watchdog, has_better_rival)
+            let drops_command = own.weakens_kill_command && self.comparison.lacks_kill_command(own);
+            (drops_command, own.weakens_kill_command, own.watchdog != *watchdog, has_better_rival)
         };
         let downtime = |column: &Column| column.downtime_median_seconds.map_or(0.0, |median| median.value);
         self.candidates().min_by(|one, two| {
