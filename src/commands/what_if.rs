@@ -251,10 +251,13 @@ impl<'a> Work<'a> {
         warnings.min().map(|(_, warning)| warning)
     }
 
-    /// `watchdog` is the shortest among the choices, so that the advised wait for storage is safe with each.
-    fn text_of_advice(&self, advice: &Advice, watchdog: f64) -> String {
+    /// Assumes the shortest compared watchdog timeout that suits the advice, so that the wait for storage fits all those.
+    fn text_of_advice(&self, advice: &Advice) -> String {
+        let watchdog_of = |scenario| scripted::setting(scenario).watchdog;
+        let suited = self.variants.iter().filter(|it| !is_open_to_newcomers(it, self.profile, advice.io_timeout));
+        let watchdog = suited.map(watchdog_of).reduce(f64::min).unwrap_or_else(|| watchdog_of(self.scenario));
         let mut text = advice::paragraph(advice, self.scenario, watchdog);
-        if advice.raises() && self.file_and_variants().any(|it| scripted::setting(it).watchdog != watchdog) {
+        if advice.raises() && self.file_and_variants().any(|it| watchdog_of(it) != watchdog) {
             text += &format!(" These figures assume a watchdog timeout of {watchdog} s.");
         }
         text
@@ -283,7 +286,7 @@ impl<'a> Work<'a> {
             advice: advice.as_ref().filter(is_safe).map(|advice| Recommendation {
                 io_timeout: advice.io_timeout,
                 survives_all: advice.outlasting.is_none(),
-                text: self.text_of_advice(advice, watchdog),
+                text: self.text_of_advice(advice),
             }),
             warnings: of_timeouts
                 .chain(refused)

@@ -447,7 +447,8 @@ fn of_two_settings_that_help_alike_in_an_incident_the_safer_one_wins() {
         (false, "25", "25,kill_command=true"),
         (false, "25,kill_command=true,kill_command_takes=90s", "25,kill_command=true"),
         (false, "25,kill_command=true,watchdog=300", "25"),
-        (true, "25,kill_command=false", "25,watchdog=120"),
+        (true, "25,kill_command_takes=90s", "25,watchdog=120"),
+        (true, "25,kill_command=false", "25,kill_command_takes=30s,watchdog=90"),
     ] {
         let text = format!(
             "volume_group = [{{ name = 'vg', kill_command = {has_command} }}]\nvolume = [{{ name = 'lv', on = 'A' }}]\n\
@@ -460,4 +461,12 @@ fn of_two_settings_that_help_alike_in_an_incident_the_safer_one_wins() {
         assert_eq!(found["best"], format!("io_timeout={winner}"), "{said}");
         assert_eq!(said.contains("assume a watchdog timeout of 60 s"), choices.contains("watchdog"), "{said}");
     }
+}
+
+#[test]
+fn the_advice_assumes_no_watchdog_timeout_that_makes_it_unsafe() {
+    let text = format!("vm = [{LEASED}]\nevent = [{OUTAGE}]");
+    let choices = "io_timeout=10,watchdog=30 --set io_timeout=20 --profile sanlock_5_1 --seeds 2";
+    let (_, said) = against_file("what-if-assumed-watchdog", &text, choices);
+    assert!(said.contains("instead of 141 s") && said.contains("assume a watchdog timeout of 60 s"), "{said}");
 }
