@@ -251,14 +251,22 @@ impl<'a> Work<'a> {
         warnings.min().map(|(_, warning)| warning)
     }
 
-    /// Assumes the shortest compared watchdog timeout that suits the advice, so that the wait for storage fits all those.
+    /// The figures assume the shortest compared watchdog timeout that is safe with the advice, or else the file's.
     fn text_of_advice(&self, advice: &Advice) -> String {
         let watchdog_of = |scenario| scripted::setting(scenario).watchdog;
-        let suited = self.variants.iter().filter(|it| !is_open_to_newcomers(it, self.profile, advice.io_timeout));
-        let watchdog = suited.map(watchdog_of).reduce(f64::min).unwrap_or_else(|| watchdog_of(self.scenario));
+        let io_timeout = advice.io_timeout;
+        let (open, safe): (Vec<_>, Vec<_>) =
+            self.variants.iter().partition(|it| is_open_to_newcomers(it, self.profile, io_timeout));
+        let watchdog = safe.into_iter().map(watchdog_of).reduce(f64::min).unwrap_or(watchdog_of(self.scenario));
         let mut text = advice::paragraph(advice, self.scenario, watchdog);
         if advice.raises() && self.file_and_variants().any(|it| watchdog_of(it) != watchdog) {
             text += &format!(" These figures assume a watchdog timeout of {watchdog} s.");
+        }
+        if let Some(short) = open.into_iter().map(watchdog_of).reduce(f64::max) {
+            text += &format!(
+                " With sanlock 5.1.1, do not combine io_timeout {io_timeout} with a watchdog timeout of {short} s or \
+                 less: two hosts could own one lease."
+            );
         }
         text
     }
