@@ -262,7 +262,8 @@ impl<'a> Work<'a> {
         if advice.raises() && self.file_and_variants().any(|it| watchdog_of(it) != watchdog) {
             text += &format!(" These figures assume a watchdog timeout of {watchdog} s.");
         }
-        if let Some(short) = open.into_iter().map(watchdog_of).reduce(f64::max) {
+        if !open.is_empty() {
+            let short = 2 * io_timeout;
             text += &format!(
                 " With sanlock 5.1.1, do not combine io_timeout {io_timeout} with a watchdog timeout of {short} s or \
                  less: two hosts could own one lease."

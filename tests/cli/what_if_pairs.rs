@@ -469,5 +469,5 @@ fn the_advice_assumes_no_watchdog_timeout_that_makes_it_unsafe() {
     let choices = "io_timeout=10,watchdog=30 --set io_timeout=20 --profile sanlock_5_1 --seeds 2";
     let (_, said) = against_file("what-if-assumed-watchdog", &text, choices);
     assert!(said.contains("instead of 141 s") && said.contains("assume a watchdog timeout of 60 s"), "{said}");
-    assert!(said.contains("do not combine io_timeout 17 with a watchdog timeout of 30 s"), "{said}");
+    assert!(said.contains("do not combine io_timeout 17 with a watchdog timeout of 34 s"), "{said}");
 }
