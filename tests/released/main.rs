@@ -24,6 +24,9 @@ mod items_0_5_0;
 #[rustfmt::skip]
 #[path = "items/0.6.0.rs"]
 mod items_0_6_0;
+#[rustfmt::skip]
+#[path = "items/0.7.0.rs"]
+mod items_0_7_0;
 mod keys;
 #[allow(deprecated)]
 mod library;

@@ -9,7 +9,7 @@ use serde_json::Value;
 use std::path::Path;
 
 /// For each scenario, the command, its exit status, and the result.
-const STORIES: [(&str, i32, &str); 59] = [
+const STORIES: [(&str, i32, &str); 61] = [
     ("simulate every-key.toml --seed 1", 3, "not exercised"),
     ("simulate daemon-killed.toml", 0, "holds"),
     ("simulate daemon-killed.toml --profile sanlock_3_8_5", 0, "violated I-EX"),
@@ -70,6 +70,8 @@ const STORIES: [(&str, i32, &str); 59] = [
     ("simulate imported-served.toml --seed 0", 0, "holds"),
     ("check world-errors.toml", 0, "holds"),
     ("check world-walks.toml", 0, "undecided"),
+    ("simulate accepted-harm.toml --seeds 2", 0, "violated I-UP"),
+    ("simulate accepted-causes.toml --seed 28", 0, "violated I-EX"),
 ];
 
 /// The option that spares the quick tests the search for a failure's cause, where they read only the JSON.

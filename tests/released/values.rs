@@ -1,5 +1,5 @@
 //! Tests the values that the manual calls fixed: the `kind` of each finding of `doctor`, and the `id` of each
-//! explanation. The releases themselves have given the values in `values/`.
+//! explanation and symptom. The releases themselves have given the values in `values/`.
 
 use super::calls::{breaks, call, table};
 use crate::support::{root, sample};
@@ -71,5 +71,16 @@ fn names_have_the_same_ids() {
         for id in ids.split(' ') {
             assert!(found.iter().any(|it| it["id"] == id), "explain {words}: the id {id} is gone");
         }
+    }
+}
+
+/// Traces store these ids.
+#[test]
+fn symptoms_have_the_same_ids() {
+    let rows = table("values/symptoms.tsv");
+    assert!(rows.len() > 50);
+    for row in rows {
+        let symptom = model::history::Symptom::from_id(&row[0]);
+        assert_eq!(symptom.map(|it| it.property().id()), Some(row[1].as_str()), "{}", row[0]);
     }
 }
