@@ -49,6 +49,12 @@ pub trait Programs: Send + Sync {
     fn lacks_in(&self, world: &Setup, host: Host) -> Option<String> {
         self.lacks(&world.hosts[usize::from(host.0)])
     }
+
+    /// Returns the stack and the log of the program whose failure, described as `what`, has ended this thread's last run.
+    #[doc(hidden)]
+    fn crash_report(&self, _what: &str) -> Option<String> {
+        None
+    }
 }
 
 /// What a disk is to the programs of a host.

@@ -162,6 +162,10 @@ impl DeviceKind {
 }
 
 impl Programs for Sanlock {
+    fn crash_report(&self, what: &str) -> Option<String> {
+        Sanlock::crash_report(what)
+    }
+
     fn name(&self) -> &str {
         &self.name
     }

@@ -27,6 +27,8 @@ pub mod confirmed;
 #[doc(hidden)]
 pub mod documents;
 #[doc(hidden)]
+pub mod embedded;
+#[doc(hidden)]
 pub mod estimate;
 #[doc(hidden)]
 pub mod excuses;

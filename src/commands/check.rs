@@ -2,28 +2,31 @@
 //!
 //! It can also show the states in a browser, with the Explorer of stateright.
 
+mod explorer;
 mod output;
 mod root_causes;
 
-use crate::harness::check::{Answer, CheckerChoice, FileSubject, SearchOptions, Subject, releases, spaces};
-use crate::progress::Progress;
+use crate::files::scenarios::runnable;
+use crate::terminal::progress::Progress;
+use harness::internal::check::{Answer, CheckerChoice, FileSubject, SearchOptions, Subject, releases};
 use output::brief_text;
 pub(crate) use output::verbose_text;
 
-use crate::arguments::{Detail, Jobs, ResultFiles, bytes, duration, is_same_name, property};
-use crate::colour;
-use crate::harness::stopwatch::Stopwatch;
-use crate::interrupt;
-use crate::invocation::Invocation;
-use crate::misuse::Misuse;
-use crate::pages::About;
-use crate::result_files::Outputs;
-use crate::run_files::{RunFiles, write_run_files};
-use crate::scope;
-use crate::screen::Screen;
-use crate::selection::{self, Kind};
-use crate::settings::SettingOptions;
+use crate::arguments::settings::SettingOptions;
+use crate::arguments::{Detail, Jobs, ResultFiles, bytes, duration, property};
+use crate::files::pages::About;
+use crate::files::results::Outputs;
+use crate::files::runs::{RunFiles, write_run_files};
+use crate::output::scope;
+use crate::terminal::colour;
+use crate::terminal::interrupt;
+use crate::terminal::screen::Screen;
 use clap::Args;
+use harness::internal::input::guesses::is_same_name;
+use harness::internal::input::selection::{self, Kind};
+use harness::internal::invocation::Invocation;
+use harness::internal::misuse::Misuse;
+use harness::internal::stopwatch::Stopwatch;
 use lease_core::mutants::Mutant;
 use lease_core::printable::shown;
 use model::checker::plan::Reductions;
@@ -131,7 +134,10 @@ impl Arguments {
 
     /// Returns the options that have changed this scenario. A world keeps its own settings.
     fn invocation(&self, scenario: &Scenario) -> Invocation {
-        Invocation { settings: self.settings.value().filter(|_| scenario.check.is_none()), ..Invocation::default() }
+        Invocation {
+            settings: self.settings.given().value().filter(|_| scenario.check.is_none()),
+            ..Invocation::default()
+        }
     }
 
     fn checker(&self) -> CheckerChoice {
@@ -186,7 +192,7 @@ impl Changes {
                     if flag == "--without" { format!("; --no-reduction takes {reductions}") } else { String::new() };
                 return Err(Misuse::new(format_args!("{flag}: {error}{hint}")));
             };
-            if !crate::behaviours::fits(profile, wanted) {
+            if !crate::arguments::behaviours::fits(profile, wanted) {
                 return Err(Misuse::new(format_args!("{flag}: expected --profile {wanted}, found {profile}")));
             }
             Ok(name.to_owned())
@@ -218,9 +224,9 @@ impl Changes {
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let changes = Changes::of(arguments)?;
     let (worlds, skipped) = select_worlds(arguments)?;
-    let worlds = arguments.settings.apply(worlds)?;
-    if arguments.settings.value().is_some() && worlds.iter().any(|world| world.check.is_some()) {
-        screen.warn(SettingOptions::UNUSED);
+    let worlds = arguments.settings.given().apply(worlds)?;
+    if arguments.settings.given().value().is_some() && worlds.iter().any(|world| world.check.is_some()) {
+        screen.warn(harness::internal::input::settings::GivenSettings::UNUSED);
     }
     let scenarios = worlds.iter().map(|world| world.with_behaviours(&changes.behaviours).map_err(Misuse::new));
     let scenarios = scenarios.collect::<Result<Vec<_>, _>>()?;
@@ -320,9 +326,12 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     sum_up(&judged, &scenarios, &scope, &run_files, arguments, screen)?;
     let outputs = outputs.describing(&judged, |index| {
         let (method, trace, again) = &ways_to_repeat[index];
-        let account = trace.as_ref().and_then(|trace| Account::of_run(trace, &crate::interrupt::may_go_on).ok());
+        let account =
+            trace.as_ref().and_then(|trace| Account::of_run(trace, &crate::terminal::interrupt::may_go_on).ok());
         let of_proof: String = scope.searches[index].ballot.iter().map(|ballot| ballot.lines()).collect();
-        Some(crate::described::failure_with(&judged[index], method, account.as_ref(), again) + &of_proof)
+        Some(
+            harness::internal::describe::run::failure_with(&judged[index], method, account.as_ref(), again) + &of_proof,
+        )
     });
     if let Err(error) = outputs.write_searches(&judged, &steps, &scope) {
         screen.report_write_error(&error);
@@ -412,7 +421,7 @@ fn print_answer(
 /// Returns the scenarios to search, and those that are skipped because they do not fit the profile.
 fn select_worlds(arguments: &Arguments) -> Result<(Vec<Scenario>, Vec<Skipped>), Misuse> {
     let kind = if arguments.derive_worlds { Kind::Any } else { Kind::Worlds };
-    selection::runnable(&arguments.scenarios, kind, |world| {
+    runnable(&arguments.scenarios, kind, |world| {
         let profile = arguments.profile_of(world);
         if let Some(skipped) = FileSubject::new(world, profile).without_worlds() {
             return Some(skipped);
@@ -441,7 +450,7 @@ fn serve(
     };
     let profile = arguments.profile_of(scenario);
     interrupt::listen();
-    // `spaces::serve` returns only if it fails. The user ends the Explorer with an interrupt.
+    // `explorer::serve` returns only if it fails. The user ends the Explorer with an interrupt.
     std::thread::spawn(|| {
         while !interrupt::interrupted() {
             std::thread::sleep(Duration::from_millis(20));
@@ -450,7 +459,7 @@ fn serve(
     });
     screen.say(&format!("{} ({profile}): http://{address}/ (Ctrl-C ends it)\n", scenario.name))?;
     let Err(error) =
-        spaces::serve(&Subject { scenario, plan, profile, mutant: None, only: arguments.property }, address)?;
+        explorer::serve(&Subject { scenario, plan, profile, mutant: None, only: arguments.property }, address)?;
     Err(Misuse::new(format_args!("--serve {address}: expected an address to listen at, found: {error}")))
 }
 

@@ -2,15 +2,16 @@
 //!
 //! Each seed draws one conversation.
 
+use crate::arguments::sanlock::RealPrograms;
 use crate::arguments::{Detail, Force, Jobs, seeds};
-use crate::colour::severity_if;
-use crate::destination::{Content, Destination};
-use crate::interrupt;
-use crate::misuse::Misuse;
-use crate::progress::Progress;
-use crate::sanlock::{self, RealPrograms};
-use crate::screen::Screen;
+use crate::files::destination::{Content, Destination};
+use crate::terminal::colour::severity_if;
+use crate::terminal::interrupt;
+use crate::terminal::progress::Progress;
+use crate::terminal::screen::Screen;
 use clap::Args;
+use harness::internal::input::programs;
+use harness::internal::misuse::Misuse;
 use lease_core::format::LeaseFormat;
 use lease_core::profile::Formats;
 use scenarios::conversations::{Disagreement, LEASES, compare_leases};
@@ -55,7 +56,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if format != LeaseFormat::Sanlock3 && real.0.formats() < Formats::Sanlock5 {
         return Err(Misuse::new(format!(
             "--leases {kind}: expected sanlock 5 or later, found {}",
-            sanlock::title(&real)
+            programs::title(&real)
         )));
     }
     let progress = Progress::of_similar("seeds", arguments.seeds.end - arguments.seeds.start, screen.is_quiet);
@@ -73,7 +74,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     disagreements.sort_by_key(|difference| (difference.reason.is_some(), difference.lines.len()));
     let unexplained = disagreements.iter().filter(|difference| difference.reason.is_none()).count();
     screen.say(if is_interrupted { "Up to the interrupt:\n" } else { "" })?;
-    let opening = opening(&sanlock::title(&real), all, unexplained, disagreements.len());
+    let opening = opening(&programs::title(&real), all, unexplained, disagreements.len());
     screen.with_headline(severity_if(unexplained > 0, is_interrupted)).prose(&opening)?;
     screen.prose(&known_reasons(&disagreements))?;
 

@@ -6,18 +6,22 @@
 mod on_cluster;
 mod text;
 
+use crate::arguments::command_line::command_line;
+use crate::arguments::sanlock::RealPrograms;
 use crate::arguments::{Detail, Force, Jobs};
-use crate::destination::{Content, Destination};
-use crate::misuse::Misuse;
-use crate::pages::{About, page_of};
-use crate::progress::Progress;
-use crate::run_files::refresh_story;
-use crate::sanlock::{self, RealPrograms};
-use crate::scope;
-use crate::screen::Screen;
-use crate::selection::{self, Kind};
-use crate::{interrupt, traces};
+use crate::files::destination::{Content, Destination};
+use crate::files::pages::{About, page_of};
+use crate::files::scenarios::runnable;
+use crate::output::scope;
+use crate::terminal::interrupt;
+use crate::terminal::progress::Progress;
+use crate::terminal::screen::Screen;
 use clap::Args;
+use harness::internal::describe::run::refresh_story;
+use harness::internal::input::programs;
+use harness::internal::input::selection::{self, Kind};
+use harness::internal::input::traces;
+use harness::internal::misuse::Misuse;
 use lease_core::profile::Formats;
 use model::history::Property;
 use real::Sanlock;
@@ -97,7 +101,7 @@ struct Finding {
 impl Finding {
     /// Repeats a run with the daemon that has not made it.
     fn new(word: String, origin: Origin, mut original: Trace, sanlock: &Sanlock, arguments: &Arguments) -> Finding {
-        if let Err(why) = sanlock::can_run(&original, sanlock) {
+        if let Err(why) = programs::can_run(&original, &sanlock.external()) {
             return Finding { word, origin, original, result: Err(why) };
         }
         let repeat = |run: &Trace| confirm(run, &sanlock.external(), arguments.search, &interrupt::may_begin);
@@ -169,7 +173,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     );
     drop(progress);
     let has = |conclusion| findings.iter().any(|finding| finding.conclusion() == conclusion);
-    screen.with_headline(crate::colour::severity_if(has(Conclusion::Refuted), has(Conclusion::NotReproduced)));
+    screen
+        .with_headline(crate::terminal::colour::severity_if(has(Conclusion::Refuted), has(Conclusion::NotReproduced)));
     text::print(&findings, &real, arguments.detail, screen)?;
     scope::print_skipped(&skipped, arguments.detail.verbose, screen)?;
     json.map_or(Ok(()), |file| file.write_text(&text::json(&findings, &skipped, &real)))?;
@@ -183,7 +188,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             screen.lines(&format!("Trace: {} (a recording of the real sanlock's run)\n", file.path().display()))?;
         }
         if let Some(file) = report {
-            file.write_text(&page_of(&run, &About::new(&selection::command_line()))?)?;
+            file.write_text(&page_of(&run, &About::new(&command_line()))?)?;
             screen.lines(&format!("Page: {}\n", file.path().display()))?;
         }
         if let Some(folder) = export {
@@ -238,14 +243,14 @@ fn runs_to_confirm(
     let (mut all, subjects) = (Vec::new(), &arguments.subjects[..]);
     for words in subjects.chunks(1).chain(subjects.is_empty().then_some(subjects)) {
         if let Some(word) = words.first().filter(|word| is_trace(word) && !arguments.all) {
-            let trace = traces::read_as_recorded(Path::new(word), Some(sanlock))?;
+            let trace = traces::read_as_recorded(Path::new(word), Some(&sanlock.external()))?;
             if let Some(why) = traces::why_not_judged(&trace).filter(|_| trace.lacks_code()) {
                 return Err(Misuse::new(format_args!("{word}: expected a trace that can be judged. {why}")));
             }
             all.push((lease_core::printable::quoted(word), Origin::Trace, trace));
             continue;
         }
-        let (scenarios, left_out) = selection::runnable(words, Kind::Stories, skip)?;
+        let (scenarios, left_out) = runnable(words, Kind::Stories, skip)?;
         skipped.extend(left_out);
         for scenario in &scenarios {
             for property in properties(scenario) {
@@ -321,7 +326,9 @@ fn write_reproducer(run: &Trace, sanlock: &Sanlock, folder: &Path, force: Force)
     for (name, text) in files.map_err(Misuse::new)? {
         let path = folder.join(name);
         let made = path.parent().map_or(Ok(()), std::fs::create_dir_all);
-        made.map_err(|error| Misuse::new(format_args!("{}: {}", path.display(), crate::misuse::plain(&error))))?;
+        made.map_err(|error| {
+            Misuse::new(format_args!("{}: {}", path.display(), harness::internal::misuse::plain(&error)))
+        })?;
         Destination::new(&path, Content::Other, force)?.write_text(&text)?;
     }
     Ok(())

@@ -4,14 +4,14 @@
 //! the *reader*, reads the disk, and the first process waits for it only for a limited time. The reader is this program
 //! with the hidden flag `--reads`. It prints signs of life while it makes progress.
 
-use crate::json_option::JsonOption;
-use crate::misuse::Misuse;
-use crate::screen::Screen;
+use crate::arguments::json::JsonOption;
+use crate::terminal::screen::Screen;
 use clap::Args;
 use doctor::hosts::{Hosts, Process};
 use doctor::ovirt::Ovirt;
 use doctor::settings::Configuration;
 use doctor::{Disk, Finding, Weight, brief, disks, findings, words};
+use harness::internal::misuse::Misuse;
 use lease_core::printable::shown;
 use reports::account::Severity;
 use serde::Serialize;

@@ -1,15 +1,15 @@
 //! `explain`: explains a result code, a signal, a log line or a question, with what happens next and what to do. Also
 //! explains the names that leaselab prints, such as properties and behaviours.
 
+use crate::arguments::json::JsonOption;
+use crate::arguments::names::{self, Kind, Name};
 use crate::arguments::seconds;
-use crate::json_option::JsonOption;
-use crate::misuse::Misuse;
-use crate::names::{self, Kind, Name};
-use crate::screen::Screen;
+use crate::terminal::screen::Screen;
 use ::explain::procedures::{self, Names};
 use ::explain::table::{self, Severity};
 use ::explain::{Answer, Explainer, Explanation, Unknown, text, vocabulary};
 use clap::Args;
+use harness::internal::misuse::Misuse;
 use inputs::Source;
 use std::ffi::OsString;
 use std::io::IsTerminal as _;

@@ -1,33 +1,30 @@
 //! `gate`: decides whether a change may be merged.
 //!
-//! [`crate::harness::gate`] reaches the verdicts. A green gate's output fits on a screen, and a file contains the details.
+//! [`harness::internal::gate`] reaches the verdicts. A green gate's output fits on a screen, and a file contains the details.
 
 mod answer;
 mod baseline;
 mod green;
-mod last_steps;
 mod pages;
 mod real;
 mod report;
 mod review;
-mod stale;
 mod watcher;
-mod words;
 mod work;
 
+use crate::arguments::sanlock::RealPrograms;
+use crate::arguments::settings::SettingOptions;
 use crate::arguments::{Detail, Jobs, ResultFiles, duration};
-use crate::destination::{Content, Destination, is_folder, make_folder};
-use crate::harness::gate::options::GateOptions;
-use crate::harness::gate::plan::Depth;
-use crate::harness::stopwatch::Stopwatch;
-use crate::interrupt;
-use crate::misuse::Misuse;
-use crate::result_files::Outputs;
-use crate::sanlock::RealPrograms;
-use crate::screen::Screen;
-use crate::settings::SettingOptions;
+use crate::files::destination::{Content, Destination, is_folder, make_folder};
+use crate::files::results::Outputs;
+use crate::terminal::interrupt;
+use crate::terminal::screen::Screen;
 use answer::Answer;
 use clap::Args;
+use harness::internal::gate::options::GateOptions;
+use harness::internal::gate::plan::Depth;
+use harness::internal::misuse::Misuse;
+use harness::internal::stopwatch::Stopwatch;
 use reports::results::CheckResult;
 use reports::verdict;
 use review::ReviewOptions;

@@ -4,10 +4,10 @@ mod domain;
 mod xleases;
 
 use crate::arguments::{bytes, named_path, seconds};
-use crate::misuse::{Misuse, plain};
-use crate::screen::Screen;
+use crate::terminal::screen::Screen;
 use clap::{Args, Subcommand, ValueEnum};
 use doctor::reader::Reader;
+use harness::internal::misuse::{Misuse, plain};
 use images::index::{self, Index, Printed};
 use images::occupied::occupant;
 use images::{Fresh, Make, Show, Target, make, show_file};
@@ -25,13 +25,13 @@ pub(crate) enum Arguments {
     #[command(after_help = "Exit status: 0 done, 2 misuse, 3 unknown format.")]
     Show(ShowArguments),
     /// Format areas of an image, as `sanlock direct init` does
-    #[command(after_help = crate::help::DONE_OR_MISUSE)]
+    #[command(after_help = crate::arguments::help::DONE_OR_MISUSE)]
     Make(MakeArguments),
     /// Change or read a resource index, as `sanlock direct` does. No other program may use the image meanwhile
     #[command(after_help = "Exit status: 0 done, 1 refused, 2 misuse.")]
     Index(IndexArguments),
     /// Make a storage domain of oVirt in a new directory
-    #[command(after_help = crate::help::DONE_OR_MISUSE)]
+    #[command(after_help = crate::arguments::help::DONE_OR_MISUSE)]
     Domain(domain::Arguments),
     /// Change or read the leases of oVirt's VMs. No host may use the volume meanwhile
     #[command(after_help = "Exit status: 0 done, 1 refused, 2 misuse, 3 unknown format.")]

@@ -1,16 +1,16 @@
-//! `list`: prints the names of scenarios, properties, faults and so on (see [`crate::names`]): all, those of one kind,
+//! `list`: prints the names of scenarios, properties, faults and so on (see [`crate::arguments::names`]): all, those of one kind,
 //! or those with some words. Or prints one of the generated parts of the manual.
 //!
 //! `beyond` says that a scenario or a fault is beyond the fault model: it breaks an assumption on which leases rely.
 
-use crate::arguments::is_same_name;
-use crate::json_option::JsonOption;
-use crate::misuse::Misuse;
-use crate::names::{self, Kind};
-use crate::recipes;
-use crate::screen::Screen;
+use crate::arguments::json::JsonOption;
+use crate::arguments::names::{self, Kind};
+use crate::terminal::screen::Screen;
 use clap::Args;
 use explain::procedures::{self, Instructions, Names};
+use harness::internal::input::guesses::is_same_name;
+use harness::internal::input::templates::RECIPES;
+use harness::internal::misuse::Misuse;
 use lease_core::api::Coverage;
 use lease_core::mutants::{Mutant, Place};
 use lease_core::profile::Profile;
@@ -278,7 +278,7 @@ fn listing(kinds: &[Kind]) -> Listing {
     Listing {
         format: "leaselab-list",
         version: 1,
-        recipes: recipes::ALL.iter().map(|recipe| ListedRecipe { name: recipe.name, title: recipe.title() }).collect(),
+        recipes: RECIPES.iter().map(|recipe| ListedRecipe { name: recipe.name, title: recipe.title() }).collect(),
         scenarios: scenarios.collect(),
         worlds: worlds.collect(),
         properties: Property::ALL
@@ -380,7 +380,7 @@ fn print(kinds: &[Kind], words: &[String], filter: &Filter, screen: &mut Screen)
     if sections.is_empty() {
         let kind = words.first().and_then(|word| scenarios::nearest(word, Kind::ALL.map(|kind| kind.words()[1])));
         let hint = kind.filter(|_| kinds.len() > 1).map_or(String::new(), |kind| format!(" (did you mean {kind}?)"));
-        let hint = crate::guesses::hint(&words.join(" ")).unwrap_or(hint);
+        let hint = harness::internal::input::guesses::hint(&words.join(" ")).unwrap_or(hint);
         screen.warn(&format!("no entry of the list contains {}{hint}", words.join(" and ")));
     }
     Ok(u8::from(sections.is_empty()))

@@ -1,18 +1,19 @@
 //! `merge`: merges the results of a campaign (a run of many seeds) that `simulate --shard` has split into parts for
 //! many machines.
 
-use crate::answers;
 use crate::arguments::{Detail, ResultFiles};
-use crate::colour;
-use crate::described::{self, violating_case};
-use crate::invocation::Invocation;
-use crate::misuse::Misuse;
-use crate::result_files::Outputs;
-use crate::run_files::command_for;
-use crate::scope;
-use crate::screen::Screen;
-use crate::selection::word;
+use crate::commands::simulate::answers;
+use crate::files::results::Outputs;
+use crate::output::scope;
+use crate::terminal::colour;
+use crate::terminal::screen::Screen;
 use clap::Args;
+use harness::internal::describe::again::command_for;
+use harness::internal::describe::run::failure;
+use harness::internal::describe::run::violating_case;
+use harness::internal::input::selection::word;
+use harness::internal::invocation::Invocation;
+use harness::internal::misuse::Misuse;
 use inputs::Source;
 use lease_core::printable::quoted;
 use reports::excuses::{self, ExcusedIn};
@@ -63,7 +64,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     sorted.sort_by_key(|(judged, _)| outcome::worst_first(judged));
     let answers =
         sorted.into_iter().map(|(result, (scenario, profile))| match again(result, scenario, *profile, &options) {
-            Some(again) => described::failure(result, *profile, None, &again) + USE_OF_AGAIN,
+            Some(again) => failure(result, *profile, None, &again) + USE_OF_AGAIN,
             None => text_without_run(result, *profile, &scope, &options),
         });
     screen.prose(&answers.collect::<Vec<_>>().join("\n"))?;
@@ -81,7 +82,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     answers::print_conclusion(&judged, &scope.excused, arguments.detail, screen)?;
     let outputs = outputs.describing(&judged, |index| {
         let (judged, (scenario, profile)) = (&judged[index], &subjects[index]);
-        Some(described::failure(judged, *profile, None, &again(judged, scenario, *profile, &options)?))
+        Some(failure(judged, *profile, None, &again(judged, scenario, *profile, &options)?))
     });
     outputs.write(&judged, &scope)?;
     Ok(screen.status(worst(&judged).exit_status()))

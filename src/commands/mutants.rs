@@ -7,16 +7,17 @@
 //! mutant is *built* if it is implemented.
 
 use crate::arguments::{Force, Jobs, duration};
-use crate::destination::{Content, Destination};
-use crate::harness::check::{self, Answer};
-use crate::harness::stopwatch::Stopwatch;
-use crate::interrupt;
-use crate::misuse::Misuse;
-use crate::progress::Progress;
-use crate::run_files::refresh_story;
-use crate::screen::Screen;
-use crate::selection::{self, Kind};
+use crate::files::destination::{Content, Destination};
+use crate::files::scenarios::select;
+use crate::terminal::interrupt;
+use crate::terminal::progress::Progress;
+use crate::terminal::screen::Screen;
 use clap::Args;
+use harness::internal::check::{self, Answer};
+use harness::internal::describe::run::refresh_story;
+use harness::internal::input::selection::Kind;
+use harness::internal::misuse::Misuse;
+use harness::internal::stopwatch::Stopwatch;
 use lease_core::mutants::Mutant;
 use model::history::Property;
 use reports::markdown::{heading, row as table_row, text as plain};
@@ -169,7 +170,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     // Choose where to search.
     let (in_stories, in_worlds) = match &arguments.scenarios[..] {
         [] => (catalogue(), worlds()),
-        own => selection::scenarios(own, Kind::Any)?.into_iter().partition(|scenario| scenario.check.is_none()),
+        own => select(own, Kind::Any)?.into_iter().partition(|scenario| scenario.check.is_none()),
     };
     let (targets, worlds) = (MutantTargets::new(in_stories), small_worlds(in_worlds));
     if chosen.iter().all(|mutant| targets.lack(*mutant)) && worlds.is_empty() {

@@ -1,9 +1,9 @@
 //! `mutants`, the command that tests the checks with deliberate bugs, in a program that was built without the feature
 //! `mutants`. `mod.rs` then takes this file in the place of `mutants.rs`.
 
-use crate::misuse::Misuse;
-use crate::screen::Screen;
+use crate::terminal::screen::Screen;
 use clap::Args;
+use harness::internal::misuse::Misuse;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {

@@ -3,13 +3,15 @@
 mod retest;
 
 use crate::arguments::Detail;
-use crate::described::{self, Listener};
-use crate::misuse::{Misuse, plain};
-use crate::moments::Moment;
-use crate::sanlock::RealPrograms;
-use crate::screen::Screen;
-use crate::traces;
+use crate::arguments::moments::Moment;
+use crate::arguments::sanlock::RealPrograms;
+use crate::output::account::print_account;
+use crate::terminal::screen::Screen;
 use clap::Args;
+use harness::internal::describe::run::Listener;
+use harness::internal::describe::run::engine_of;
+use harness::internal::input::traces;
+use harness::internal::misuse::{Misuse, plain};
 use lease_core::printable::{quoted, shown};
 use model::Instant;
 use reports::account::{Account, Severity};
@@ -55,7 +57,7 @@ pub(crate) struct Arguments {
 /// Returns the exit status: 1 if the replay differs from the trace or leaselab itself fails in it, 3 if the trace
 /// cannot be judged, otherwise 0.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
-    let real = arguments.real.open()?;
+    let real = arguments.real.external()?;
     if arguments.expect.is_some() || arguments.profile.is_some() {
         return retest::run(arguments, real.as_ref(), screen);
     }
@@ -139,12 +141,12 @@ fn print_replay(
     screen: &mut Screen,
 ) -> Result<u8, Misuse> {
     let head = trace.head();
-    let crash = crate::sanlock::crash_report(&replayed.verdict);
+    let crash = harness::internal::input::programs::crash_report(&head.scenario, &replayed.verdict);
     let excuses = listener.observer.table_of_excuses();
     let account = Account::of_replayed_run(trace, case, listener.observer, replayed, &|| true);
     listener.story.include_steps(&account);
     let summary = listener.story.lines(&replayed.verdict);
-    described::print(&account, &described::engine_of(head), &summary, arguments.detail, screen)?;
+    print_account(&account, &engine_of(head), &summary, arguments.detail, screen)?;
     screen.prose(&(account.ballot_line() + &account.faults_line()))?;
     screen.lines(&crash)?;
     if arguments.detail.verbose {

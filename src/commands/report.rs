@@ -1,13 +1,13 @@
 //! `report`: writes a trace as a page for a browser, or for Perfetto's viewer.
 
 use crate::arguments::Force;
-use crate::destination::{Content, Destination, is_standard_output};
-use crate::misuse::Misuse;
-use crate::pages::{About, page_with, read_wasm_engine, recording};
-use crate::sanlock::RealPrograms;
-use crate::screen::Screen;
-use crate::traces;
+use crate::arguments::sanlock::RealPrograms;
+use crate::files::destination::{Content, Destination, is_standard_output};
+use crate::files::pages::{About, page_with, read_wasm_engine, recording};
+use crate::terminal::screen::Screen;
 use clap::Args;
+use harness::internal::input::traces;
+use harness::internal::misuse::Misuse;
 use lease_core::printable::quoted;
 use page::{Explorer, Recording, perfetto};
 use scenarios::{Claim, Renamed, Replay, Run, Verdict, replay_run};
@@ -43,7 +43,7 @@ pub(crate) struct Arguments {
 /// Runs `leaselab report`: replays one or two traces, and writes their page and, if requested, the file for Perfetto.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     // Open the traces, and replace their names if requested.
-    let real = arguments.real.open()?;
+    let real = arguments.real.external()?;
     let sources =
         std::iter::once(&arguments.trace).chain(&arguments.other).map(|path| traces::source(path, real.as_ref()));
     let sources = sources.collect::<Result<Vec<_>, _>>()?;

@@ -5,16 +5,14 @@ mod incident;
 mod new;
 mod show;
 
-pub(crate) use new::is_template;
-
 use crate::arguments::Force;
-use crate::destination::{Content, Destination};
-use crate::misuse::{Misuse, plain};
-use crate::progress::Progress;
-use crate::screen::Screen;
+use crate::files::destination::{Content, Destination};
+use crate::terminal::progress::Progress;
+use crate::terminal::screen::Screen;
 use clap::{Args, Subcommand};
 use doctor::examine;
 use doctor::reader::Reader;
+use harness::internal::misuse::{Misuse, plain};
 use import::{Image, Imported, StatedOutage};
 use inputs::Source;
 use lease_core::printable::{quoted, shown};
@@ -26,12 +24,12 @@ use text::number::counted;
 #[derive(Subcommand)]
 pub(crate) enum Arguments {
     /// Write a commented scenario to start from: for a lease, VMs or shared LVM, or from a recipe for a common failure
-    #[command(after_help = crate::help::DONE_OR_MISUSE)]
+    #[command(after_help = crate::arguments::help::DONE_OR_MISUSE)]
     New(new::New),
     /// Create a scenario of an incident or of a running cluster, from the logs and outputs of its hosts
     Import(Import),
     /// Print the file of a built-in scenario, to start your own from
-    #[command(after_help = crate::help::DONE_OR_MISUSE)]
+    #[command(after_help = crate::arguments::help::DONE_OR_MISUSE)]
     Show(show::Show),
     /// List the scenarios of the catalogue, as `leaselab list scenarios` does
     #[command(after_help = super::list::EXIT_STATUS)]
@@ -169,7 +167,7 @@ fn remark_on_files(imported: &Imported, dumps: &[&Source]) {
 fn what_was_imported(imported: &Imported, path: &Path) -> Result<String, Misuse> {
     let name = path.display().to_string();
     let scenario = Scenario::parse("incident", &name, &imported.text)?;
-    let has_server = crate::advice::of_servers(&scenario).is_some();
+    let has_server = crate::output::timeout_advice::of_servers(&scenario).is_some();
     let content = if scenario.incident.is_some() {
         format!(
             "It describes this failure:\n  {}\nCompare the events in its first lines with what you know. Its comments \

@@ -1,16 +1,17 @@
 //! `shrink`: finds a shorter trace (a recorded run) that violates the same property as a given trace.
 
+use crate::arguments::sanlock::RealPrograms;
 use crate::arguments::{Detail, Force, duration};
-use crate::described;
-use crate::destination::{Content, Destination};
-use crate::harness::budget::Budget;
-use crate::interrupt::{self, Interrupts};
-use crate::misuse::Misuse;
-use crate::run_files::refresh_story;
-use crate::sanlock::RealPrograms;
-use crate::screen::Screen;
-use crate::traces;
+use crate::files::destination::{Content, Destination};
+use crate::output::account::print_account;
+use crate::terminal::interrupt::{self, Interrupts};
+use crate::terminal::screen::Screen;
 use clap::Args;
+use harness::internal::budget::Budget;
+use harness::internal::describe::run::engine_of;
+use harness::internal::describe::run::refresh_story;
+use harness::internal::input::traces;
+use harness::internal::misuse::Misuse;
 use lease_core::printable::{quoted, shown};
 use reports::account::Account;
 use scenarios::{Line, NotShrinkable, Replay, SHRINK_ACTIONS, Shrunk, Trace, shrink_within};
@@ -44,7 +45,7 @@ pub(crate) struct Arguments {
 
 /// Runs `leaselab shrink`: shrinks a trace, writes the result, and prints its account: the headline and the steps.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
-    let real = arguments.real.open()?;
+    let real = arguments.real.external()?;
     let file = arguments.trace.display().to_string();
     let trace = traces::read(&arguments.trace, real.as_ref())?;
     if let Some(why) = traces::why_not_judged(&trace) {
@@ -62,8 +63,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     refresh_story(&mut small);
     destination.write_text(&small.to_string())?;
     let account = Account::of_run(&small, &interrupt::may_go_on).map_err(Misuse::new)?;
-    let opening = described::engine_of(&small) + &describe_shrinking(&trace, &small, &shrunk);
-    described::print(&account, &opening, &small.story, arguments.detail, screen)?;
+    let opening = engine_of(&small) + &describe_shrinking(&trace, &small, &shrunk);
+    print_account(&account, &opening, &small.story, arguments.detail, screen)?;
     screen.prose(&(account.ballot_line() + &account.faults_line()))?;
     screen.prose(&format!(
         "{} ({}), seed {}: {}\n",

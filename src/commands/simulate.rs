@@ -2,6 +2,7 @@
 //!
 //! [`engines`] selects the profile.
 
+pub(super) mod answers;
 mod engines;
 mod estimate;
 mod generated;
@@ -9,27 +10,31 @@ mod image;
 mod part;
 mod root_causes;
 
-use crate::answers::{self, Answers, Finished};
+use crate::arguments::behaviours::BehaviourOptions;
+use crate::arguments::command_line::command_line;
 use crate::arguments::property;
+use crate::arguments::sanlock::{self, RealPrograms};
+use crate::arguments::settings::SettingOptions;
 use crate::arguments::{Detail, Jobs, ResultFiles, duration, seeds};
-use crate::behaviours::BehaviourOptions;
-use crate::described::{self, DescribedRun, violating_case};
-use crate::destination::{Content, Destination};
-use crate::harness::budget::Budget;
-use crate::harness::campaigns::{CampaignOptions, Seeds};
-use crate::harness::canary;
-use crate::interrupt::{self, Interrupts};
-use crate::invocation::Invocation;
-use crate::misuse::Misuse;
-use crate::result_files::Outputs;
-use crate::run_files::{RunFiles, again};
-use crate::sanlock::{self, RealPrograms};
-use crate::scope;
-use crate::screen::Screen;
-use crate::selection::{self, Kind};
-use crate::settings::SettingOptions;
+use crate::commands::simulate::answers::{Answers, Finished};
+use crate::files::destination::{Content, Destination};
+use crate::files::results::Outputs;
+use crate::files::runs::RunFiles;
+use crate::files::scenarios::runnable;
+use crate::output::scope;
+use crate::terminal::interrupt::{self, Interrupts};
+use crate::terminal::screen::Screen;
 use clap::{ArgGroup, Args};
 use engines::Trial;
+use harness::internal::budget::Budget;
+use harness::internal::campaigns::{CampaignOptions, Seeds};
+use harness::internal::canary;
+use harness::internal::describe::again::again;
+use harness::internal::describe::run::{DescribedRun, violating_case};
+use harness::internal::input::programs;
+use harness::internal::input::selection::Kind;
+use harness::internal::invocation::Invocation;
+use harness::internal::misuse::Misuse;
 use lease_core::mutants::Mutant;
 use model::history::Property;
 use reports::excuses::ExcusedIn;
@@ -144,7 +149,11 @@ impl Arguments {
     }
 
     fn invocation(&self) -> Invocation {
-        Invocation { settings: self.settings.value(), behaviours: self.behaviours.given(), programs: self.real.given() }
+        Invocation {
+            settings: self.settings.given().value(),
+            behaviours: self.behaviours.given(),
+            programs: self.real.given(),
+        }
     }
 
     /// Returns the seeds and the options of the campaigns. With `--shard`, the seeds are only those of that part.
@@ -355,7 +364,9 @@ fn print_answers(trials: &mut [Trial<'_>], answers: &Answers<'_>, screen: &mut S
     let options = answers.options;
     let shown = trials.iter_mut().map(|trial| trial.shown(options).judged.clone()).collect::<Vec<_>>();
     let has_harm = answers.is_alone && !trials[0].shown(options).harm.sentences().is_empty();
-    screen.with_headline(crate::colour::severity(&shown).min(crate::colour::severity_if(false, has_harm)));
+    screen.with_headline(
+        crate::terminal::colour::severity(&shown).min(crate::terminal::colour::severity_if(false, has_harm)),
+    );
     if !answers.is_alone {
         screen.prose(&format!("{}.\n", outcome::headline_of_all(&shown, options.property)))?;
         // Only the answer about a violation says what was simulated.
@@ -385,7 +396,7 @@ fn rerun_if_undescribed(
 ) -> Option<DescribedRun> {
     let case = violating_case(judged, subject.scenario, subject.profile, options.mutant).filter(|_| run.is_none())?;
     let route = if options.guided { case.route } else { options.route.clone() };
-    DescribedRun::run(&Case { wanted: options.property.or(case.wanted), route, ..case })
+    DescribedRun::run(&Case { wanted: options.property.or(case.wanted), route, ..case }, &interrupt::may_go_on)
 }
 
 fn broken_assumption(finished: &Finished<'_>, options: &CampaignOptions) -> Option<AssumptionBrokenIn> {
@@ -399,8 +410,8 @@ fn failure(finished: &Finished<'_>, options: &CampaignOptions, invocation: &Invo
     let Finished { subject, judged, run, .. } = finished;
     let repeated = rerun_if_undescribed(finished, options);
     let run = run.as_ref().or(repeated.as_ref()).filter(|_| judged.property.is_some());
-    let again = run.map_or_else(selection::command_line, |described| again(&described.run.head().case(), invocation));
-    described::failure(judged, subject.profile, run.map(|described| &described.account), &again)
+    let again = run.map_or_else(command_line, |described| again(&described.run.head().case(), invocation));
+    harness::internal::describe::run::failure(judged, subject.profile, run.map(|described| &described.account), &again)
 }
 
 /// Writes the image of the single run, and prints its path, or why there is none.
@@ -440,10 +451,10 @@ fn select_scenarios(arguments: &Arguments) -> Result<Selection, Misuse> {
     let (scenarios, skipped) = if arguments.generated.generated {
         (vec![arguments.generated.template(arguments.profile)], Vec::new())
     } else {
-        selection::runnable(&arguments.scenarios, Kind::Stories, skip)?
+        runnable(&arguments.scenarios, Kind::Stories, skip)?
     };
-    let without_settings = if arguments.settings.value().is_some() { scenarios.clone() } else { Vec::new() };
-    let scenarios = arguments.settings.apply(scenarios)?;
+    let without_settings = if arguments.settings.given().value().is_some() { scenarios.clone() } else { Vec::new() };
+    let scenarios = arguments.settings.given().apply(scenarios)?;
     let with_behaviours = |scenario: Scenario| {
         let profile = arguments.profile_of(&scenario);
         if is_too_new(&scenario) {
@@ -460,7 +471,7 @@ fn select_scenarios(arguments: &Arguments) -> Result<Selection, Misuse> {
             Err(Misuse::new("--root-causes: expected the engine, whose behaviours it changes, found --sanlock"))
         }
         Some(real) => {
-            sanlock::check_profile(arguments.profile)?;
+            programs::check_profile(arguments.profile)?;
             let (possible, impossible) = sanlock::attach(scenarios, &real)?;
             Ok(Selection { scenarios: possible, without_settings, skipped: [impossible, skipped].concat() })
         }

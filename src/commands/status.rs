@@ -2,13 +2,13 @@
 //! The answer is made from the state of the simulated daemon. If the trace ran a real sanlock on that host, sanlock's
 //! real client is asked instead.
 
-use crate::arguments::is_same_name;
-use crate::misuse::Misuse;
-use crate::moments::{Continued, Moment};
-use crate::sanlock::RealPrograms;
-use crate::screen::Screen;
-use crate::traces;
+use crate::arguments::moments::{Continued, Moment};
+use crate::arguments::sanlock::RealPrograms;
+use crate::terminal::screen::Screen;
 use clap::{Args, ValueEnum};
+use harness::internal::input::guesses::is_same_name;
+use harness::internal::input::traces;
+use harness::internal::misuse::Misuse;
 use lease_core::format::Name;
 use model::Instant;
 use model::setup::Setup;
@@ -70,7 +70,7 @@ enum StatusQuery {
 /// Runs `leaselab status`: replays a trace up to a moment, and prints the answer of one host to a query. Returns the
 /// exit status: 1 if no daemon runs there then, otherwise 0.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
-    let real = arguments.real.open()?;
+    let real = arguments.real.external()?;
     let file = arguments.trace.display().to_string();
     let source = traces::source(&arguments.trace, real.as_ref())?;
     let trace = traces::open(&source, real.as_ref())?;

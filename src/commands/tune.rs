@@ -15,11 +15,11 @@ mod study;
 mod tables;
 mod words;
 
+use crate::arguments::statement::StatedCluster;
 use crate::arguments::{Force, Jobs, period, seconds};
-use crate::misuse::Misuse;
-use crate::screen::Screen;
-use crate::statement::StatedCluster;
+use crate::terminal::screen::Screen;
 use clap::Args;
+use harness::internal::misuse::Misuse;
 use kinds::Kinds;
 use lvm::Choices;
 use outputs::Outputs;
@@ -238,7 +238,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 fn print_headline(study: &Study<'_>, screen: &mut Screen) -> Result<(), Misuse> {
     let Study { answer, .. } = study;
     let has_news = answer.recommended != Some(answer.current.seconds) || study.harm().is_some();
-    let severity = crate::colour::severity_if(study.needs_care(), has_news);
+    let severity = crate::terminal::colour::severity_if(study.needs_care(), has_news);
     let headline = words::headline(study);
     if study.needs_care() {
         let text = words::danger(study) + &words::other_causes(study) + &words::paragraphs(&headline);

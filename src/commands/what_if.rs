@@ -12,15 +12,17 @@ mod swept_file;
 mod values;
 mod words;
 
-use crate::advice;
+use crate::arguments::command_line::command_line;
 use crate::arguments::{Force, Jobs, duration, seeds};
-use crate::destination::{Content, Destination};
-use crate::interrupt;
-use crate::misuse::Misuse;
-use crate::progress::Progress;
-use crate::screen::Screen;
-use crate::selection::{self, Kind, command_line};
+use crate::files::destination::{Content, Destination};
+use crate::files::scenarios::select;
+use crate::output::timeout_advice;
+use crate::terminal::interrupt;
+use crate::terminal::progress::Progress;
+use crate::terminal::screen::Screen;
 use clap::Args;
+use harness::internal::input::selection::Kind;
+use harness::internal::misuse::Misuse;
 use reports::account::{Harm, harm};
 use reports::what_if::{Column, Comparison, Differences, Estimate, Recommendation};
 use scenarios::moments::LENGTH_KEY;
@@ -128,7 +130,7 @@ impl Arguments {
 /// exit status: 1 if an assertion has failed, 3 after an interrupt or if a choice leaves all volumes unused, otherwise
 /// 0.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
-    let scenarios = selection::scenarios(&arguments.scenarios, Kind::Stories)?;
+    let scenarios = select(&arguments.scenarios, Kind::Stories)?;
     let scenarios = scenarios.into_iter().map(with_harm_of_witness).collect::<Vec<_>>();
     if !arguments.sweep.is_empty() {
         return sweep::run(arguments, &scenarios, screen);
@@ -246,7 +248,7 @@ impl<'a> Work<'a> {
         let warnings = all.filter_map(|(scenario, io_timeout)| {
             // A watchdog that is too short for any io_timeout has its own warning.
             let watchdog = Some(scripted::setting(scenario).watchdog).filter(|it| watchdog_warning(*it).is_none())?;
-            Some((watchdog as u32, advice::warning(scenario, io_timeout)?))
+            Some((watchdog as u32, timeout_advice::warning(scenario, io_timeout)?))
         });
         warnings.min().map(|(_, warning)| warning)
     }
@@ -258,7 +260,7 @@ impl<'a> Work<'a> {
         let (open, safe): (Vec<_>, Vec<_>) =
             self.variants.iter().partition(|it| is_open_to_newcomers(it, self.profile, io_timeout));
         let watchdog = safe.into_iter().map(watchdog_of).reduce(f64::min).unwrap_or(watchdog_of(self.scenario));
-        let mut text = advice::paragraph(advice, self.scenario, watchdog);
+        let mut text = timeout_advice::paragraph(advice, self.scenario, watchdog);
         if advice.raises() && self.file_and_variants().any(|it| watchdog_of(it) != watchdog) {
             text += &format!(" These figures assume a watchdog timeout of {watchdog} s.");
         }
@@ -302,7 +304,7 @@ impl<'a> Work<'a> {
                 .chain(self.warnings_of_hazards())
                 .chain(unused(scenario).iter().filter(|key| !key.is_impossible_fence()).map(Unused::to_string))
                 .chain(self.warnings_of_fencing())
-                .chain(advice::of_servers(scenario))
+                .chain(timeout_advice::of_servers(scenario))
                 .chain(nfs::warnings(&self.choices, variants))
                 .chain(words::drawn(&self.choices))
                 .collect(),
@@ -433,7 +435,7 @@ fn with_outage(settings: &Settings, outage: Option<Duration>) -> Settings {
 fn advice_for(scenario: &Scenario, variants: &[Scenario], outage: Option<Duration>) -> Option<Advice> {
     let outages = scripted::outages(variants.first()?);
     match (&scenario.incident, outage) {
-        (Some(_), None) => advice::for_incident(scenario),
+        (Some(_), None) => timeout_advice::for_incident(scenario),
         (Some(_), Some(_)) => Advice::of(&outages, scripted::io_timeout(scenario)),
         (None, _) if outages.iter().any(|outage| outage.most().is_none()) => None,
         (None, _) => {

@@ -3,16 +3,18 @@
 
 mod renew;
 
-use crate::answers::{CATALOGUE, catalogue_file};
 use crate::arguments::{Jobs, seeds};
-use crate::harness::renewal::has_baseline;
-use crate::harness::supervisor::{Supervisor, Update};
-use crate::interrupt;
-use crate::misuse::Misuse;
-use crate::progress::Progress;
-use crate::screen::Screen;
-use crate::selection::{self, Kind};
+use crate::commands::simulate::answers::{CATALOGUE, catalogue_file};
+use crate::files::scenarios::file_to_rewrite;
+use crate::files::scenarios::select;
+use crate::terminal::interrupt;
+use crate::terminal::progress::Progress;
+use crate::terminal::screen::Screen;
 use clap::Args;
+use harness::internal::input::selection::Kind;
+use harness::internal::misuse::Misuse;
+use harness::internal::renewal::has_baseline;
+use harness::internal::supervisor::{Supervisor, Update};
 use reports::account::rule;
 use reports::outcome::simulated;
 use scenarios::acceptance::{Acceptance, Accepted, Causes};
@@ -48,9 +50,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let (mut files, mut long) = (Vec::new(), Vec::new());
     for word in words.chunks(1) {
         let is_directory = Path::new(&word[0]).is_dir();
-        for file in
-            selection::scenarios(word, if is_directory && !arguments.renew { Kind::Stories } else { Kind::Any })?
-        {
+        for file in select(word, if is_directory && !arguments.renew { Kind::Stories } else { Kind::Any })? {
             let plan =
                 file.check.as_ref().filter(|_| file.judged_profiles().any(|profile| has_baseline(&file, profile)));
             match plan {
@@ -119,7 +119,7 @@ fn accept(scenarios: Vec<Scenario>, arguments: &Arguments, screen: &mut Screen) 
             }
             let text = text_accepting(&scenario, profile, &expected, accepted)?;
             let changed = with_text(&scenario, &text)?;
-            selection::file_to_rewrite(&scenario)?.write_text(&text)?;
+            file_to_rewrite(&scenario)?.write_text(&text)?;
             has_accepted |= !found.witnesses.is_empty();
             // The next profile must change the new text, not the old one.
             scenario = changed;

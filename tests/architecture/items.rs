@@ -11,8 +11,9 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 const CRATES: [&str; 5] = ["lease-core", "sim-disk", "model", "scenarios", "reports"];
-/// The crates whose items count only where `scenarios` exports them, with their folders.
-const PARTS: [(&str, &str); 2] = [("scenario_file", "scenarios/file/src"), ("scenario_run", "scenarios/run/src")];
+/// The crates whose items count only where `leaselab` or `scenarios` exports them, with their folders.
+const PARTS: [(&str, &str); 3] =
+    [("harness", "harness/src"), ("scenario_file", "scenarios/file/src"), ("scenario_run", "scenarios/run/src")];
 const LIST: &str = "tests/architecture/items.txt";
 const RENEW: &str = "UPDATE_EXPECT=1 cargo test --test architecture public_items";
 

@@ -63,7 +63,7 @@ fn library_and_program_agree_on_files_and_recipes() {
         let report = gate(&read(&root().join(format!("tests/data/untested/{name}.toml"))));
         assert!(!report.is_green() || !RED.contains(&name.as_str()), "{name}");
     }
-    for name in sample(stems_in("src/commands/scenario/new/recipes"), 12) {
+    for name in sample(stems_in("harness/src/internal/input/templates/recipes"), 12) {
         assert!(!gate(&stdout(&leaselab_in(&folder, &format!("scenario new {name}")))).is_green(), "{name}");
     }
     assert!(!gate(&ballots_without_expect()).is_green());

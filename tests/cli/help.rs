@@ -1,4 +1,4 @@
-//! Tests the help: its groups, and that its examples work. The tests of `src/help.rs` check that each command has one.
+//! Tests the help: its groups, and that its examples work. The tests of `src/arguments/help.rs` check that each command has one.
 
 use crate::book::desk;
 use crate::support::{folder, is_deep, is_wide, leaselab, output, read, root, shell, stderr, stdout, unwrapped};
@@ -25,7 +25,7 @@ const SLOW: [&str; 11] = [
 #[test]
 fn the_examples_work_in_their_order() {
     let folder = desk("examples");
-    let examples = read(&root().join("src/examples.txt"));
+    let examples = read(&root().join("src/arguments/help/examples.txt"));
     let calls = examples.lines().filter(|line| !line.is_empty() && !line.starts_with(['#', '[']));
     let calls = calls.filter(|call| is_deep() || !SLOW.iter().any(|part| call.contains(part)));
     let is_wide = is_wide();

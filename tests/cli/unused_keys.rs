@@ -50,7 +50,7 @@ fn an_io_timeout_that_is_unsafe_with_the_release_gets_a_warning() {
 #[test]
 fn no_file_that_leaselab_writes_has_an_unused_key() {
     let mut commands = ["lease", "vm", "cluster", "lvm"].map(|kind| format!("scenario new {kind} -o")).to_vec();
-    for recipe in std::fs::read_dir(root().join("src/commands/scenario/new/recipes")).expect("it is there") {
+    for recipe in std::fs::read_dir(root().join("harness/src/internal/input/templates/recipes")).expect("it is there") {
         let path = recipe.expect("it can be read").path();
         commands.push(format!("scenario new {} -o", path.file_stem().expect("it has a name").display()));
     }

@@ -11,10 +11,8 @@ mod lvm;
 mod lvm_releases;
 mod lvm_worlds;
 mod own_failure;
-mod own_invariants;
 mod pool_walks;
 mod random_faults;
-mod stepping;
 #[path = "../support/mod.rs"]
 mod support;
 mod timings;

@@ -4,12 +4,12 @@
 //! The simulator tries to follow that path, which gives a trace.
 
 use crate::arguments::Detail;
-use crate::described;
-use crate::harness::check::FileSubject;
-use crate::harness::check::counterexample::{Counterexample, PathForm};
-use crate::harness::check::search::Answer;
-use crate::harness::check::stuck::StuckStates;
-use crate::invocation::Invocation;
+use harness::internal::check::FileSubject;
+use harness::internal::check::counterexample::{Counterexample, PathForm};
+use harness::internal::check::search::Answer;
+use harness::internal::check::stuck::StuckStates;
+use harness::internal::describe::run::failure_with;
+use harness::internal::invocation::Invocation;
 use model::checker::search::{Order, Stop};
 use reports::account::Account;
 use reports::outcome;
@@ -125,7 +125,7 @@ fn violation_text(answer: &Answer, subject: &FileSubject<'_>, invocation: &Invoc
     if answer.proof.ballot.is_some() && judged.standing == Expectation::Undecided {
         first_lines += "So the verdict is undecided.\n";
     }
-    let mut text = described::failure_with(judged, &first_lines, account.as_ref(), again) + "\n";
+    let mut text = failure_with(judged, &first_lines, account.as_ref(), again) + "\n";
     text += &changes_text(subject);
     if let Some(found) = &answer.found {
         text += &answer.proof.finder_lines(answer.states());

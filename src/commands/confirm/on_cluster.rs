@@ -1,15 +1,16 @@
 //! `confirm --cluster`: runs a scenario on emulated hosts, and prints their result beside the simulator's.
 
-use crate::colour::severity_if;
-use crate::destination::{Content, Destination, make_folder};
-use crate::interrupt;
-use crate::misuse::Misuse;
-use crate::progress::Progress;
-use crate::screen::Screen;
-use crate::selection::{self, Kind};
+use crate::files::destination::{Content, Destination, make_folder};
+use crate::files::scenarios::select;
+use crate::terminal::colour::severity_if;
+use crate::terminal::interrupt;
+use crate::terminal::progress::Progress;
+use crate::terminal::screen::Screen;
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
 use cluster::{Comparison, Conclusion, Image, Record, Suite, Trial, Watch};
+use harness::internal::input::selection::Kind;
+use harness::internal::misuse::Misuse;
 use reports::table::columns;
 use scenarios::Scenario;
 use std::path::{Path, PathBuf};
@@ -101,7 +102,7 @@ pub(super) fn run(all: &super::Arguments, screen: &mut Screen) -> Result<u8, Mis
 }
 
 fn one_scenario(words: &[String]) -> Result<Scenario, Misuse> {
-    let mut scenarios = if words.is_empty() { Vec::new() } else { selection::scenarios(words, Kind::Stories)? };
+    let mut scenarios = if words.is_empty() { Vec::new() } else { select(words, Kind::Stories)? };
     match scenarios.len() {
         1 => Ok(scenarios.remove(0)),
         found => Err(Misuse::new(format_args!("--cluster: expected one scenario, found {found}"))),

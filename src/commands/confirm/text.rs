@@ -4,11 +4,11 @@
 
 use super::{Finding, Origin};
 use crate::arguments::Detail;
-use crate::invocation::Invocation;
-use crate::misuse::Misuse;
-use crate::run_files::command_for;
-use crate::sanlock;
-use crate::screen::Screen;
+use crate::terminal::screen::Screen;
+use harness::internal::describe::again::command_for;
+use harness::internal::input::programs;
+use harness::internal::invocation::Invocation;
+use harness::internal::misuse::Misuse;
 use lease_core::printable::shown;
 use model::external::External;
 use reports::account::{Account, rule};
@@ -29,7 +29,7 @@ const DEFAULT_TIMEOUT: &str = " io_timeout=0";
 
 /// Prints the conclusions: for a single run with the differences of both sides, for several runs with one line each.
 pub(super) fn print(findings: &[Finding], real: &External, detail: Detail, screen: &mut Screen) -> Result<(), Misuse> {
-    let name = sanlock::title(real);
+    let name = programs::title(real);
     match findings {
         [finding @ Finding { result: Ok((confirmation, sides)), .. }] => {
             screen.prose(&format!("{}.\n{}\n", headline(finding, &name), what_was_tried(finding, confirmation)))?;

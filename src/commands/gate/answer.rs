@@ -5,14 +5,16 @@ use super::real::Results;
 use super::review::finding::{self, Finding};
 use super::work::Work;
 use super::{green, pages, report};
-use crate::destination::{Destination, is_folder};
-use crate::harness::canary;
-use crate::harness::gate::checked::{own_harm, own_tested};
-use crate::harness::gate::findings::Findings;
-use crate::misuse::Misuse;
-use crate::result_files::Outputs;
-use crate::screen::Screen;
-use crate::{colour, scope};
+use crate::files::destination::{Destination, is_folder};
+use crate::files::results::Outputs;
+use crate::output::scope;
+use crate::terminal::colour;
+use crate::terminal::interrupt::may_go_on;
+use crate::terminal::screen::Screen;
+use harness::internal::canary;
+use harness::internal::gate::checked::{own_harm, own_tested};
+use harness::internal::gate::findings::Findings;
+use harness::internal::misuse::Misuse;
 use lease_core::printable::shown;
 use model::excuse::Excused;
 use reports::excuses::{self, ExcusedIn};
@@ -192,7 +194,7 @@ impl Answer<'_> {
         scope.unused_files = self.work.inputs.unused_files.iter().map(|file| file.display().to_string()).collect();
         scope.searched_in_part = self.findings.bounded_searches.iter().map(ToString::to_string).collect();
         let judged = &[judged, &self.findings.unfinished].concat();
-        let outputs = outputs.describing(judged, |index| Some(checked.get(index)?.failure()));
+        let outputs = outputs.describing(judged, |index| Some(checked.get(index)?.failure(&may_go_on)));
         outputs.write_gate(self.self_tests, judged, scope)
     }
 }

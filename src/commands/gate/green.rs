@@ -1,9 +1,10 @@
 //! The text of a green gate of the engine.
 
-use super::{report, stale};
-use crate::harness::gate::checked::GateCheck;
-use crate::harness::gate::findings::Findings;
-use crate::harness::gate::plan::Depth;
+use super::report;
+use harness::internal::describe::stale;
+use harness::internal::gate::checked::GateCheck;
+use harness::internal::gate::findings::Findings;
+use harness::internal::gate::plan::Depth;
 use lease_core::printable::shown;
 use model::history::Property;
 use reports::outcome;

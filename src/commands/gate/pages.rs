@@ -2,12 +2,13 @@
 
 use super::review::finding::{Finding, index_section};
 use crate::arguments::Force;
-use crate::destination::{Content, Destination};
-use crate::harness::gate::checked::GateCheck;
-use crate::interrupt;
-use crate::misuse::Misuse;
-use crate::pages::{About, checks_page, page_of};
-use crate::selection::command_line;
+use crate::arguments::command_line::command_line;
+use crate::files::destination::{Content, Destination};
+use crate::files::pages::{About, checks_page, page_of};
+use crate::terminal::interrupt;
+use crate::terminal::interrupt::may_go_on;
+use harness::internal::gate::checked::GateCheck;
+use harness::internal::misuse::Misuse;
 use page::{ChecksPage, Purpose};
 use reports::outcome;
 use reports::results::CheckResult;
@@ -37,10 +38,10 @@ pub(super) fn write(
     let is_undecided = wrong.is_empty() && other_answers.is_empty() && interrupt::interrupted();
     let (mut worst, mut names) = (None, BTreeSet::new());
     for (rank, (checked, judged)) in wrong.into_iter().enumerate() {
-        let Some(run) = checked.violating_run() else { continue };
+        let Some(run) = checked.violating_run(&may_go_on) else { continue };
         // The index shows the steps of the worst verdict.
         if rank == 0 {
-            worst = checked.account();
+            worst = checked.account(&may_go_on);
         }
         // A scenario and its traces have the same name, and a trace can state any.
         let name = format!("{}-{}-{}", checked.scenario.name.replace('/', "_"), checked.profile, run.head().seed);
@@ -58,11 +59,12 @@ pub(super) fn write(
     // The verdict of a trace has the name of its file.
     let named = |check: &GateCheck<'_>| Scenario { name: check.judged.scenario.clone(), ..check.scenario.clone() };
     let scenarios = &checked.iter().map(named).collect::<Vec<_>>();
-    let harm = &crate::harness::gate::checked::own_harm(checked);
+    let harm = &harness::internal::gate::checked::own_harm(checked);
     let index = ChecksPage { purpose, harm, other_answers, worst, ..checks_page(judged, scenarios, &again) };
     let check_of = |check: &CheckResult| checked.get(judged.iter().position(|judged| std::ptr::eq(judged, check))?);
     let command_of = |check: &CheckResult| check_of(check).map(GateCheck::again);
-    let title_of = |check: &CheckResult| check_of(check).map_or_else(|| outcome::headline(check), GateCheck::title);
+    let title_of =
+        |check: &CheckResult| check_of(check).map_or_else(|| outcome::headline(check), |it| it.title(&may_go_on));
     // The test of a trace looks only at the property that it states.
     let only = if let [one] = checked { one.retested.as_ref().and_then(|run| run.wanted) } else { None };
     let index = ChecksPage { only, ..index };

@@ -1,14 +1,15 @@
 //! The text of a red gate, the sentences that it shares with a green one, and the file with all details.
 
-use super::stale;
-use crate::answers::witness_command;
+use crate::arguments::command_line::command_line;
 use crate::commands::check;
-use crate::harness::campaigns::Subject;
-use crate::harness::gate::checked::{GateCheck, own_harm};
-use crate::harness::gate::plan::Depth;
-use crate::harness::gate::variation::Variation;
-use crate::invocation::Invocation;
-use crate::selection::command_line;
+use crate::commands::simulate::answers::witness_command;
+use crate::terminal::interrupt::may_go_on;
+use harness::internal::campaigns::Subject;
+use harness::internal::describe::stale;
+use harness::internal::gate::checked::{GateCheck, own_harm};
+use harness::internal::gate::plan::Depth;
+use harness::internal::gate::variation::Variation;
+use harness::internal::invocation::Invocation;
 use lease_core::printable::shown;
 use model::history::Property;
 use reports::harm::{HarmIn, how_to_forbid};
@@ -70,7 +71,7 @@ pub(super) fn red_headline(checked: &[GateCheck<'_>], different: &[Different], o
         (None, Some(stale), _) => stale,
         (None, None, None) => count,
         (_, None, Some(worst)) if worst.is_stale() => format!("{}. {count}", outcome::headline_of_red_gate(0, 0)),
-        (_, None, Some(worst)) => format!("{}. {count}", worst.headline()),
+        (_, None, Some(worst)) => format!("{}. {count}", worst.headline(&may_go_on)),
     }
 }
 
@@ -81,9 +82,9 @@ pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different]) -> String 
     let mut text = String::new();
     if let Some(worst) = wrong.first() {
         let which = if wrong.len() > 1 { "This is the worst failure.\n" } else { "" };
-        let failure = worst.failure();
+        let failure = worst.failure(&may_go_on);
         // The first line of the gate already has the headline of a verdict that is not stale.
-        let repeated = if worst.is_stale() { String::new() } else { format!("{}.\n", worst.headline()) };
+        let repeated = if worst.is_stale() { String::new() } else { format!("{}.\n", worst.headline(&may_go_on)) };
         let failure = failure.strip_prefix(repeated.as_str()).unwrap_or(&failure);
         let _ = writeln!(text, "{which}{failure}");
         text += &what_to_do(worst, &wrong);
@@ -162,9 +163,9 @@ fn kinds(wrong: &[&GateCheck<'_>]) -> String {
         let kind = match &check.judged.property {
             _ if check.is_stale() => "A known problem no longer shows".to_owned(),
             Some(code) if !outcome::lacks_expected_violation(&check.judged) => {
-                format!("{} ({code})", check.title())
+                format!("{} ({code})", check.title(&may_go_on))
             }
-            _ => check.title(),
+            _ => check.title(&may_go_on),
         };
         match kinds.iter_mut().find(|(known, ..)| *known == kind) {
             Some((.., count)) => *count += 1,
@@ -195,7 +196,7 @@ fn advice_to_keep(wrong: &[&GateCheck<'_>]) -> Option<String> {
     let check = wrong.iter().find(|check| is_generated(check.scenario) && check.judged.guided.is_none())?;
     let (name, seed) = (&check.scenario.name, seed_of_generated(&check.scenario.name)?);
     let mutant = check.mutant.map_or(String::new(), |mutant| format!(" --mutant {}", mutant.name()));
-    let options = crate::selection::generated_options(check.scenario);
+    let options = harness::internal::input::selection::generated_options(check.scenario);
     Some(format!(
         "{name} is a random scenario. To reduce it to a small file that you can keep:\n  \
          leaselab simulate {options} --seed {seed}{mutant}\n"
@@ -235,9 +236,9 @@ fn summary(checked: &GateCheck<'_>) -> Vec<String> {
     match &checked.answer {
         // The first line would repeat the verdict.
         Some(answer) => check::verbose_text(answer).lines().skip(1).map(|line| line.trim_end().to_owned()).collect(),
-        None => {
-            checked.violating_run().map_or_else(|| vec![checked.judged.why.clone()], |run| run.head().story.clone())
-        }
+        None => checked
+            .violating_run(&may_go_on)
+            .map_or_else(|| vec![checked.judged.why.clone()], |run| run.head().story.clone()),
     }
 }
 

@@ -1,9 +1,10 @@
 //! Follows the fixed minimum of a gate: shows its progress and its first failure, and notes its runs for a baseline.
 
 use super::baseline::runs::NotedRuns;
-use crate::harness::gate::plan::Depth;
-use crate::harness::supervisor::{Supervisor, Update};
-use crate::progress::Progress;
+use crate::terminal::interrupt::may_go_on;
+use crate::terminal::progress::Progress;
+use harness::internal::gate::plan::Depth;
+use harness::internal::supervisor::{Supervisor, Update};
 use scenarios::origin::is_own;
 use text::wrap::{self, WIDTH};
 
@@ -35,7 +36,7 @@ impl Supervisor for Watcher<'_> {
         match update {
             // The answer about a user's file in the quick gate follows soon, and describes the failure.
             Update::Failure(check) if self.depth == Depth::Deep || !is_own(check.scenario) => {
-                let (name, what) = (&check.scenario.name, check.title());
+                let (name, what) = (&check.scenario.name, check.title(&may_go_on));
                 let text = format!("A first failure is in the scenario {name}: {what}.\n  again: {}", check.again());
                 self.progress.add_failure(wrap::lines(&text, WIDTH).trim_end());
             }

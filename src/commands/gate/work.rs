@@ -4,20 +4,22 @@ use super::Arguments;
 use super::baseline::{Comparison, EngineBaseline};
 use super::real::{RealGate, Results};
 use super::watcher::Watcher;
-use crate::harness::campaigns::Subject;
-use crate::harness::canary;
-use crate::harness::gate::findings::Findings;
-use crate::harness::gate::guided;
-use crate::harness::gate::minimum;
-use crate::harness::gate::options::GateOptions;
-use crate::harness::gate::plan::Selection;
-use crate::harness::gate::regressions::{Inputs, Regression};
-use crate::invocation::Invocation;
-use crate::misuse::Misuse;
-use crate::progress::Progress;
-use crate::screen::Screen;
-use crate::selection::{self, Kind};
-use crate::{interrupt, sanlock};
+use crate::arguments::sanlock;
+use crate::files::scenarios::print_warnings;
+use crate::terminal::interrupt;
+use crate::terminal::progress::Progress;
+use crate::terminal::screen::Screen;
+use harness::internal::campaigns::Subject;
+use harness::internal::canary;
+use harness::internal::gate::findings::Findings;
+use harness::internal::gate::guided;
+use harness::internal::gate::minimum;
+use harness::internal::gate::options::GateOptions;
+use harness::internal::gate::plan::Selection;
+use harness::internal::gate::regressions::{Inputs, Regression};
+use harness::internal::input::selection::{self, Kind};
+use harness::internal::invocation::Invocation;
+use harness::internal::misuse::Misuse;
 use reports::results::CheckResult;
 use reports::scope::Skipped;
 use scenarios::Scenario;
@@ -45,10 +47,11 @@ impl<'a> Work<'a> {
         arguments.real.expect_one("to test")?;
         let programs = arguments.real.open()?;
         let (options, given) = (arguments.options(), &arguments.comparison);
-        let settings = arguments.settings.value();
+        let settings = arguments.settings.given().value();
         let invocation = Invocation { settings, programs: arguments.real.given(), ..Invocation::default() };
         let mut inputs = Inputs::sort(&arguments.scenarios, &arguments.add_traces)?;
-        let traces = inputs.traces.iter().map(|file| Regression::read(file, programs.as_ref(), arguments.profile));
+        let external = programs.as_ref().map(real::Sanlock::external);
+        let traces = inputs.traces.iter().map(|file| Regression::read(file, external.as_ref(), arguments.profile));
         let traces = traces.collect::<Result<Vec<_>, _>>()?;
         let is_catalogue = arguments.is_catalogue();
         if is_catalogue && arguments.first_seed.is_some() && arguments.budget.is_none() {
@@ -57,12 +60,12 @@ impl<'a> Work<'a> {
         let mut select = |kind| {
             let has_scenarios = is_catalogue || !inputs.scenarios.is_empty();
             let scenarios = if has_scenarios { selection::read(&inputs.scenarios, kind)? } else { Vec::new() };
-            selection::print_warnings(selection::remarks(&scenarios));
+            print_warnings(selection::remarks(&scenarios));
             if kind == Kind::Stories {
                 // A real sanlock leaves out the worlds of a folder.
                 inputs.note_worlds(&scenarios)?;
             }
-            arguments.settings.apply(scenarios)
+            arguments.settings.given().apply(scenarios)
         };
         let (selection, real, impossible) = match programs {
             None if is_catalogue => (Selection::catalogue(options.depth), None, Vec::new()),

@@ -4,11 +4,11 @@
 //! virtual machines. The crate `domain` knows its layout; this module reads the arguments and prints.
 
 use super::{Sizes, Time, name};
-use crate::misuse::Misuse;
-use crate::screen::Screen;
+use crate::terminal::screen::Screen;
 use clap::Args;
 use domain::layout::{Domain, NewDisk};
 use domain::listing::{Lease, leases};
+use harness::internal::misuse::Misuse;
 use lease_core::format::{Geometry, Name};
 use std::path::{Path, PathBuf};
 

@@ -5,11 +5,11 @@
 //! keep.
 
 use super::{Sizes, Time, name};
-use crate::misuse::Misuse;
-use crate::screen::Screen;
+use crate::terminal::screen::Screen;
 use clap::{Args, ValueEnum};
 use domain::crashes::{Searched, search};
 use domain::file::FileVolume;
+use harness::internal::misuse::Misuse;
 use lease_core::format::{Geometry, Name};
 use model::xleases::{Behaviour, Operation, Plan, Refused, plan};
 use std::path::{Path, PathBuf};

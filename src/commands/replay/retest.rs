@@ -2,14 +2,15 @@
 //! A plain `replay` falls back to this if its trace no longer fits the engine.
 
 use super::Arguments;
-use crate::described;
-use crate::harness::retest;
-use crate::interrupt;
-use crate::misuse::Misuse;
-use crate::run_files::refresh_story;
-use crate::screen::Screen;
-use crate::traces;
-use real::Sanlock;
+use crate::output::account::print_account;
+use crate::terminal::interrupt;
+use crate::terminal::screen::Screen;
+use harness::internal::describe::run::engine_of;
+use harness::internal::describe::run::refresh_story;
+use harness::internal::input::traces;
+use harness::internal::misuse::Misuse;
+use harness::internal::retest;
+use model::external::External;
 use reports::account::{Account, Severity};
 use scenarios::{Claim, EngineUnderTest, Origin, ProfileName, Replay, Replayed, Trace};
 
@@ -25,7 +26,7 @@ pub(super) enum Expect {
 /// Repeats the trace with the chosen engine, and prints the result. Returns the exit status: 0 if the result is the
 /// expected one, 1 if it is not, and 3 if an interrupt has ended the search for the violation, or if the trace
 /// cannot be judged.
-pub(super) fn run(arguments: &Arguments, real: Option<&Sanlock>, screen: &mut Screen) -> Result<u8, Misuse> {
+pub(super) fn run(arguments: &Arguments, real: Option<&External>, screen: &mut Screen) -> Result<u8, Misuse> {
     let trace = traces::read_as_recorded(&arguments.trace, real)?;
     let engine = traces::engine_under_test(&arguments.trace, &trace, real, arguments.profile)?;
     if trace.lacks_code() {
@@ -75,7 +76,7 @@ fn print(
     }
 
     let mut is_own_failure = false;
-    let engine = described::engine_of(&run);
+    let engine = engine_of(&run);
     // The run has ignored other properties, so its account must not say that no rule was broken.
     if holds && matches!(trace.verdict, Claim::Violated(_)) {
         let tried = match trace.way_of_replay() {
@@ -89,7 +90,7 @@ fn print(
     } else {
         refresh_story(&mut run);
         let account = Account::of_run(&run, &interrupt::may_go_on).map_err(Misuse::new)?;
-        described::print(&account, &engine, &run.story, arguments.detail, screen)?;
+        print_account(&account, &engine, &run.story, arguments.detail, screen)?;
         screen.prose(&traces::note_about_seed(trace, run.digest))?;
         screen.prose(&(account.ballot_line() + &account.faults_line()))?;
         is_own_failure = account.verdict.is_own_failure();

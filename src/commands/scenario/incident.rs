@@ -2,14 +2,14 @@
 //! page with the lines of the logs as evidence.
 
 use super::Import;
-use crate::advice;
-use crate::described::DescribedRun;
-use crate::destination::Destination;
-use crate::invocation::Invocation;
-use crate::misuse::Misuse;
-use crate::pages::{About, page_of};
-use crate::run_files::again;
-use crate::screen::Screen;
+use crate::files::destination::Destination;
+use crate::files::pages::{About, page_of};
+use crate::output::timeout_advice;
+use crate::terminal::screen::Screen;
+use harness::internal::describe::again::again;
+use harness::internal::describe::run::DescribedRun;
+use harness::internal::invocation::Invocation;
+use harness::internal::misuse::Misuse;
 use import::{Imported, LoggedHost};
 use inputs::Source;
 use inputs::excerpt::signs;
@@ -47,8 +47,8 @@ pub(super) fn report(
     let profile = scenario.sanlock_profile();
     let seed = remedies::two_owners(&scenario, profile, &|| true).first_seed.unwrap_or(0);
     let case = Case { wanted: Some(Property::Exclusion), ..Case::new(&scenario, profile, seed) };
-    let DescribedRun { run, mut account, .. } =
-        DescribedRun::run(&case).ok_or_else(|| Misuse::new("--report: interrupted"))?;
+    let DescribedRun { run, mut account, .. } = DescribedRun::run(&case, &crate::terminal::interrupt::may_go_on)
+        .ok_or_else(|| Misuse::new("--report: interrupted"))?;
     let lines =
         imported.begins.map(|from| log_lines(files, hosts, from, from + account.end.0 / SECOND, arguments.anonymise));
     let lines = lines.unwrap_or_default();
@@ -57,7 +57,7 @@ pub(super) fn report(
     account.cite(&case, &lines);
     screen.with_headline(account.finding.severity);
     screen.prose(&format!("{}{}\n", account.text(), sources_of_steps(&account)))?;
-    if let Some(advice) = advice::for_incident(&scenario) {
+    if let Some(advice) = timeout_advice::for_incident(&scenario) {
         screen.titled("What to do", &what_to_do(&advice, &scenario))?;
         screen.say("\n")?;
     }
@@ -65,13 +65,13 @@ pub(super) fn report(
 }
 
 fn what_to_do(advice: &Advice, scenario: &Scenario) -> String {
-    let mut text = advice::paragraph(advice, scenario, scripted::setting(scenario).watchdog);
+    let mut text = timeout_advice::paragraph(advice, scenario, scripted::setting(scenario).watchdog);
     text += &format!(" {}", tune::words::IO_TIMEOUT_MEANS);
     if advice.raises() {
         text += " Never change it host by host, or two hosts can own one lease. To learn where to set it, and how, \
                  give the same logs to `leaselab tune`.";
     }
-    advice::with_warning(text, advice, scenario)
+    timeout_advice::with_warning(text, advice, scenario)
 }
 
 /// Says which steps have their times from the logs. Empty if there are no steps.

@@ -1,84 +1,33 @@
 //! `scenario new`: writes a commented scenario file that runs as it is, and that shows where to put the user's failure.
 //!
-//! Each kind has a template in `new/`. A word in braces stands for a value that follows from the arguments.
+//! In its [`Template`], a word in braces stands for a value that follows from the arguments.
 
 use crate::arguments::Force;
-use crate::destination::{Content, Destination};
-use crate::misuse::Misuse;
-use crate::recipes::{self, Recipe};
-use crate::screen::Screen;
-use crate::statement::StatedCluster;
-use clap::ValueEnum;
-use clap::builder::PossibleValue;
+use crate::arguments::statement::StatedCluster;
+use crate::files::destination::{Content, Destination};
+use crate::terminal::screen::Screen;
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use harness::internal::input::templates::{self, Template};
+use harness::internal::misuse::Misuse;
 use import::toml_string;
 use lease_core::printable::shown;
 use scenarios::{Product, ProfileName, Scenario};
 use std::path::PathBuf;
-use std::sync::LazyLock;
 use tune::formulas::Setting;
 use tune::statement::{ENGINE, Statement};
 
-/// What a new scenario is about.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Kind {
-    Lease,
-    Vm,
-    Cluster,
-    Lvm,
-    Recipe(Recipe),
-}
-
-impl ValueEnum for Kind {
-    fn value_variants<'a>() -> &'a [Kind] {
-        static ALL: LazyLock<Vec<Kind>> = LazyLock::new(|| {
-            let recipes = recipes::ALL.iter().copied().map(Kind::Recipe);
-            [Kind::Lease, Kind::Vm, Kind::Cluster, Kind::Lvm].into_iter().chain(recipes).collect()
-        });
-        &ALL
-    }
-
-    fn to_possible_value(&self) -> Option<PossibleValue> {
-        let (name, help) = self.name_and_help();
-        Some(PossibleValue::new(name).help(help))
-    }
-}
-
-/// Whether `scenario new` has a template of this name.
-pub(crate) fn is_template(name: &str) -> bool {
-    Kind::value_variants().iter().any(|kind| kind.name_and_help().0 == name)
-}
-
-impl Kind {
-    fn name_and_help(self) -> (&'static str, &'static str) {
-        match self {
-            Kind::Lease => ("lease", "One lease, whose holder loses its storage"),
-            Kind::Vm => ("vm", "The failover of one VM with a lease, whose host loses its storage"),
-            Kind::Cluster => ("cluster", "Several VMs, and faults at random"),
-            Kind::Lvm => {
-                ("lvm", "A shared volume group of LVM, in which the host with an active volume loses its storage")
-            }
-            Kind::Recipe(recipe) => (recipe.name, recipe.title().trim_end_matches('.')),
-        }
-    }
-
-    fn template(self) -> &'static str {
-        match self {
-            Kind::Lease => include_str!("new/lease.toml"),
-            Kind::Vm => include_str!("new/vm.toml"),
-            Kind::Cluster => include_str!("new/cluster.toml"),
-            Kind::Lvm => include_str!("new/lvm.toml"),
-            Kind::Recipe(recipe) => recipe.template,
-        }
-    }
+fn kinds() -> impl TypedValueParser<Value = Template> {
+    let values = Template::all().map(Template::name_and_help).map(|(name, help)| PossibleValue::new(name).help(help));
+    PossibleValuesParser::new(values).map(|name| Template::named(&name).expect("it is a possible value"))
 }
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct New {
     /// What the scenario is about. From controller-failover on, these are recipes, each with its harm and its remedy.
     /// With --product, the default is vm or lvm
-    #[arg(value_name = "KIND", default_value = "lease")]
+    #[arg(value_name = "KIND", default_value = "lease", value_parser = kinds())]
     #[arg(default_value_ifs = [("product", "lvm", "lvm"), ("product", "ovirt", "vm"), ("product", "ovirt-hosted", "vm"), ("product", "libvirt", "vm")])]
-    kind: Kind,
+    kind: Template,
     #[command(flatten)]
     cluster: StatedCluster,
     /// The hosts: a count, or comma-separated names
@@ -140,8 +89,8 @@ const NAME_MAX: usize = 47;
 
 /// Runs `scenario new`: prints the scenario, or writes it to a file and says how to go on.
 pub(super) fn run(arguments: &New, screen: &mut Screen) -> Result<u8, Misuse> {
-    if matches!(arguments.kind, Kind::Recipe(_)) && arguments.io_timeout != recipes::IO_TIMEOUT {
-        let (expected, found) = (recipes::IO_TIMEOUT, arguments.io_timeout);
+    if matches!(arguments.kind, Template::Recipe(_)) && arguments.io_timeout != templates::IO_TIMEOUT {
+        let (expected, found) = (templates::IO_TIMEOUT, arguments.io_timeout);
         return Err(Misuse::new(format_args!(
             "--io-timeout: expected {expected}, for which this template states its harm and remedy, found {found}; \
              give simulate or gate --set io_timeout={found}"
@@ -170,14 +119,19 @@ pub(super) fn run(arguments: &New, screen: &mut Screen) -> Result<u8, Misuse> {
 
 /// Returns the cluster that the options state, if the kind can be about it. `None`: they state none.
 fn statement(arguments: &New) -> Result<Option<Statement>, Misuse> {
-    let implied = (arguments.kind == Kind::Lvm).then_some(Product::Lvm);
+    let implied = (arguments.kind == Template::Lvm).then_some(Product::Lvm);
     let Some(statement) = arguments.cluster.statement(implied, arguments.hosts.0.len())? else { return Ok(None) };
     let product = statement.site.product;
     let (fits, expected) = match product {
-        Product::Lvm => (arguments.kind == Kind::Lvm, "lvm"),
+        Product::Lvm => (arguments.kind == Template::Lvm, "lvm"),
         _ if arguments.kind.name_and_help().0 == HOST_DIES => return Ok(Some(statement)),
-        Product::OvirtHosted => (matches!(arguments.kind, Kind::Vm | Kind::Cluster), "vm, cluster or host-dies"),
-        _ => (matches!(arguments.kind, Kind::Lease | Kind::Vm | Kind::Cluster), "lease, vm, cluster or host-dies"),
+        Product::OvirtHosted => {
+            (matches!(arguments.kind, Template::Vm | Template::Cluster), "vm, cluster or host-dies")
+        }
+        _ => (
+            matches!(arguments.kind, Template::Lease | Template::Vm | Template::Cluster),
+            "lease, vm, cluster or host-dies",
+        ),
     };
     if fits {
         return Ok(Some(statement));
@@ -210,7 +164,7 @@ fn usual_storage_of_lvm(io_timeout: u64) -> String {
 fn text(arguments: &New, statement: Option<Statement>) -> String {
     let New { kind, hosts, io_timeout, .. } = arguments;
     let hosts = hosts.0.iter().map(|name| toml_string(name)).collect::<Vec<_>>();
-    let count = if *kind == Kind::Cluster { hosts.len() } else { 1 };
+    let count = if *kind == Template::Cluster { hosts.len() } else { 1 };
     let usual = || (1..=count).map(|number| format!("vm{number}")).collect();
     let machines: Vec<String> = arguments.vms.clone().map_or_else(usual, |names| names.0);
     let tables_of_machines = |before_lease: &str| {
@@ -223,7 +177,7 @@ fn text(arguments: &New, statement: Option<Statement>) -> String {
         machines.iter().zip(hosts.iter().cycle()).map(machine).collect()
     };
     // For a single lease, the other hosts come later, so that the first one gets it.
-    let late = if *kind == Kind::Lease { "starts = \"40s..90s\"\n" } else { "" };
+    let late = if *kind == Template::Lease { "starts = \"40s..90s\"\n" } else { "" };
     // The death of the hosted engine's host is the worst one.
     let loses_engine =
         kind.name_and_help().0 == HOST_DIES && statement.is_some_and(|it| it.site.product == Product::OvirtHosted);
@@ -243,7 +197,7 @@ fn text(arguments: &New, statement: Option<Statement>) -> String {
         "queue" => (2 * io_timeout).to_string(),
         "machines" => tables_of_machines(""),
         "machines without leases" => tables_of_machines("# remedy: "),
-        "how to try" => recipes::HOW_TO_TRY.to_owned(),
+        "how to try" => templates::HOW_TO_TRY.to_owned(),
         "io_timeout" => io_timeout.to_string(),
         "longer io_timeout" => (3 * io_timeout).min(255).to_string(),
         "gives up" => (8 * io_timeout).to_string(),
@@ -253,6 +207,6 @@ fn text(arguments: &New, statement: Option<Statement>) -> String {
         _ => unreachable!("the templates have no other words"),
     };
     // Every second piece was in braces. Values are never searched for braces, so names stay as they are.
-    let pieces = kind.template().split(['{', '}']).enumerate();
+    let pieces = kind.text().split(['{', '}']).enumerate();
     pieces.map(|(index, piece)| if index % 2 == 0 { piece.to_owned() } else { value(piece) }).collect()
 }

@@ -1,10 +1,11 @@
 //! `scenario show`: prints a built-in scenario as it is written, or the scenario of a recorded run.
 
-use crate::harness::canary;
-use crate::misuse::Misuse;
-use crate::screen::Screen;
-use crate::selection::{did_you_mean, is_scenario_file, load_file, made_from_name};
-use crate::traces;
+use crate::terminal::screen::Screen;
+use harness::internal::canary;
+use harness::internal::input::selection::{did_you_mean, is_scenario_file, load_file, made_from_name};
+use harness::internal::input::templates::Template;
+use harness::internal::input::traces;
+use harness::internal::misuse::Misuse;
 use scenarios::Scenario;
 use std::path::Path;
 
@@ -27,7 +28,7 @@ pub(super) fn run(arguments: &Show, screen: &mut Screen) -> Result<u8, Misuse> {
         if name == "-" || path.exists() {
             return screen.say(&traces::scenario_text(path)?).map(|()| 0);
         }
-        if super::is_template(name) {
+        if Template::named(name).is_some() {
             return Err(Misuse::new(format_args!("{name} is a template. To print it: leaselab scenario new {name}")));
         }
         let near = did_you_mean(name);

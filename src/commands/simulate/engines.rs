@@ -4,12 +4,12 @@
 //! that users have, so a scenario may also run under its release of sanlock, the engine *in production*.
 
 use super::Arguments;
-use crate::answers::Finished;
-use crate::described::{DescribedRun, Listener};
-use crate::harness::budget::Budget;
-use crate::harness::campaigns::{self, CampaignOptions, Judged, Seeds, Subject};
-use crate::harness::worse;
-use crate::progress::Progress;
+use crate::commands::simulate::answers::Finished;
+use crate::terminal::progress::Progress;
+use harness::internal::budget::Budget;
+use harness::internal::campaigns::{self, CampaignOptions, Judged, Seeds, Subject};
+use harness::internal::describe::run::{DescribedRun, Listener};
+use harness::internal::worse;
 use model::history::Property;
 use reports::outcome;
 use reports::results::{Expectation, ViolatedProperty};
@@ -199,7 +199,7 @@ fn run_described<'a>(subject: Subject<'a>, options: &CampaignOptions, is_quiet: 
     let mut listener = Listener::new(&case);
     let (judged, outcome) =
         campaigns::run_one(subject, options, &mut listener, &Progress::new("seeds", Some(1), is_quiet));
-    (judged, DescribedRun::new(&case, &outcome, listener))
+    (judged, DescribedRun::new(&case, &outcome, listener, &crate::terminal::interrupt::may_go_on))
 }
 
 /// Searches the requested seeds for a worse violation than the one that has ended a campaign. A scenario of the

@@ -1,16 +1,16 @@
 //! `simulate --estimate`: the probability of a violation that is too rare for plain seeds.
 
 use super::{Arguments, engines};
-use crate::colour::severity_if;
-use crate::destination::{Content, Destination};
-use crate::harness::budget::Budget;
-use crate::harness::campaigns::{CampaignOptions, Subject};
-use crate::interrupt::{self, Interrupts};
-use crate::invocation::Invocation;
-use crate::misuse::Misuse;
-use crate::progress::Progress;
-use crate::run_files::again;
-use crate::screen::Screen;
+use crate::files::destination::{Content, Destination};
+use crate::terminal::colour::severity_if;
+use crate::terminal::interrupt::{self, Interrupts};
+use crate::terminal::progress::Progress;
+use crate::terminal::screen::Screen;
+use harness::internal::budget::Budget;
+use harness::internal::campaigns::{CampaignOptions, Subject};
+use harness::internal::describe::again::again;
+use harness::internal::invocation::Invocation;
+use harness::internal::misuse::Misuse;
 use reports::estimate::{self, Estimate, Trees};
 use reports::results::Expectation;
 use reports::{outcome, verdict};

@@ -2,17 +2,17 @@
 //!
 //! In campaigns and results, one empty scenario, the *template*, stands for all generated ones.
 
-use crate::answers::Finished;
 use crate::arguments::Force;
-use crate::destination::{Content, Destination, is_standard_output};
-use crate::harness::budget::Budget;
-use crate::harness::campaigns::CampaignOptions;
-use crate::interrupt::{self, Interrupts};
-use crate::invocation::Invocation;
-use crate::misuse::Misuse;
-use crate::progress::Progress;
-use crate::run_files::again_of_file;
-use crate::screen::Screen;
+use crate::commands::simulate::answers::Finished;
+use crate::files::destination::{Content, Destination, is_standard_output};
+use crate::terminal::interrupt::{self, Interrupts};
+use crate::terminal::progress::Progress;
+use crate::terminal::screen::Screen;
+use harness::internal::budget::Budget;
+use harness::internal::campaigns::CampaignOptions;
+use harness::internal::describe::again::again_of_file;
+use harness::internal::invocation::Invocation;
+use harness::internal::misuse::Misuse;
 use lease_core::printable::shown;
 use scenarios::{
     Case, ProfileName, Scenario, generated_like, generated_template, generated_template_5, shrink_scenario,

@@ -1,8 +1,8 @@
 //! `--keep-image`: writes the lease areas of the simulated disk, as they are at the end of a run, to a file.
 
-use crate::destination::Destination;
-use crate::interrupt;
-use crate::misuse::Misuse;
+use crate::files::destination::Destination;
+use crate::terminal::interrupt;
+use harness::internal::misuse::Misuse;
 use lease_core::api::DiskId;
 use scenarios::{Claim, Line, Rerun, Run as _, Scenario};
 use std::io::{Seek as _, SeekFrom, Write as _};

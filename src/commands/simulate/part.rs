@@ -1,8 +1,8 @@
 //! `simulate --shard`: the seeds of one part of a campaign, and what its JSON tells `merge` about them.
 
 use super::Arguments;
-use crate::harness::campaigns::CampaignOptions;
-use crate::interrupt;
+use crate::terminal::interrupt;
+use harness::internal::campaigns::CampaignOptions;
 use reports::parts::Shard;
 use reports::results::CheckResult;
 use reports::scope::{FinishedSeeds, PartOptions, Scope};
@@ -29,7 +29,7 @@ pub(super) fn note<'a>(
     shared.property = options.property.map(|property| property.id().to_owned());
     shared.mutant = options.mutant.map(|mutant| mutant.name().to_owned());
     shared.open_ended = arguments.seeds.is_none();
-    shared.set = arguments.settings.value();
+    shared.set = arguments.settings.given().value();
     scope.options = Some(shared);
     // An interrupted part must be run again.
     if options.budget.is_some() && !interrupt::interrupted() {

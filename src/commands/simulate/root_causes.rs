@@ -5,12 +5,12 @@
 use super::Arguments;
 use crate::arguments::Force;
 use crate::arguments::{check_root_causes_arguments, root_causes_command};
-use crate::destination::{Content, Destination};
-use crate::harness::stopwatch::Stopwatch;
-use crate::interrupt;
-use crate::misuse::Misuse;
-use crate::run_files::refresh_story;
-use crate::screen::Screen;
+use crate::files::destination::{Content, Destination};
+use crate::terminal::interrupt;
+use crate::terminal::screen::Screen;
+use harness::internal::describe::run::refresh_story;
+use harness::internal::misuse::Misuse;
+use harness::internal::stopwatch::Stopwatch;
 use reports::seed_causes::markdown;
 use scenarios::{Scenario, SeedAnalysis, SeedBounds, Verdict, root_causes_by_seeds};
 use std::ops::Range;

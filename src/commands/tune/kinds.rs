@@ -1,7 +1,7 @@
 //! `tune --leases`: shows the kinds of lease side by side, with the weak points of each.
 
 use super::compared::Compared;
-use crate::misuse::Misuse;
+use harness::internal::misuse::Misuse;
 use serde::Serialize;
 use tune::answer::{Answer, Outages};
 use tune::kinds::{self, Kind, RUNS};

@@ -1,7 +1,7 @@
 //! `tune --lvm`: shows the choices of `vgchange --setlockargs` side by side, and says whether fencing is worth it.
 
 use super::compared::Compared;
-use crate::misuse::Misuse;
+use harness::internal::misuse::Misuse;
 use serde::Serialize;
 use text::wrap::paragraph;
 use tune::answer::{Answer, Outages, Settings};

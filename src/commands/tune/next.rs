@@ -1,8 +1,8 @@
 //! Carries the advice of `tune` into the simulator: the commands to run next, and the runs behind the page's plot.
 
 use super::study::Study;
-use crate::destination::is_standard_output;
-use crate::selection::command_line;
+use crate::arguments::command_line::command_line;
+use crate::files::destination::is_standard_output;
 use lease_core::printable::quoted;
 use reports::account::harm;
 use reports::availability::Availability;

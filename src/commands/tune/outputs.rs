@@ -2,9 +2,9 @@
 
 use super::study::Study;
 use super::{Arguments, Comparisons, next, words};
-use crate::destination::{Content, Destination};
-use crate::misuse::Misuse;
-use crate::selection::command_line;
+use crate::arguments::command_line::command_line;
+use crate::files::destination::{Content, Destination};
+use harness::internal::misuse::Misuse;
 use std::fmt::Write as _;
 use text::html::Html;
 use tune::answer::Answer;

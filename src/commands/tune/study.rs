@@ -1,8 +1,8 @@
 //! Reads the user's files, and lets the crate `tune` decide. The *study* has all that was found.
 
 use super::Arguments;
-use crate::misuse::Misuse;
-use crate::progress::Progress;
+use crate::terminal::progress::Progress;
+use harness::internal::misuse::Misuse;
 use inputs::boot::USUAL_WATCHDOG;
 use inputs::{Collection, Extent, Source};
 use lease_core::printable::shown;

@@ -2,7 +2,7 @@
 
 use super::Arguments;
 use super::study::Study;
-use crate::misuse::Misuse;
+use harness::internal::misuse::Misuse;
 use reports::table::columns;
 use std::fmt::Write as _;
 use text::number::counted;

@@ -2,12 +2,13 @@
 
 use super::swept_file::FileSweep;
 use super::{Arguments, Stop, present, with_outage, words};
-use crate::destination::{Content, Destination};
-use crate::interrupt;
-use crate::misuse::Misuse;
-use crate::progress::Progress;
-use crate::screen::Screen;
-use crate::selection::{command_line, word};
+use crate::arguments::command_line::command_line;
+use crate::files::destination::{Content, Destination};
+use crate::terminal::interrupt;
+use crate::terminal::progress::Progress;
+use crate::terminal::screen::Screen;
+use harness::internal::input::selection::word;
+use harness::internal::misuse::Misuse;
 use lease_core::printable::{quoted, shown};
 use reports::what_if::sweep::{Axis, Choice, Sweep, edges};
 use scenarios::{Scenario, Settings, moments};

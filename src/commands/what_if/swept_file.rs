@@ -1,10 +1,10 @@
 //! The runs of one file in a sweep. They are those of `simulate --set`, so that each can be reproduced.
 
 use super::{Arguments, Stop, Work, lacks_timeout, words};
-use crate::interrupt;
-use crate::misuse::Misuse;
-use crate::progress::Progress;
-use crate::selection::word;
+use crate::terminal::interrupt;
+use crate::terminal::progress::Progress;
+use harness::internal::input::selection::word;
+use harness::internal::misuse::Misuse;
 use lease_core::printable::quoted;
 use reports::account::{Harm, harm};
 use reports::what_if::sweep::{Badness, Choice, Point, PointRuns, SweptFile};

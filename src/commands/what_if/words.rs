@@ -1,9 +1,9 @@
 //! Prints the answer of `what-if`: the result, a short table, what to do, and what was not tested.
 
 use super::{Stop, Work, stays_blocked};
-use crate::misuse::Misuse;
-use crate::screen::Screen;
+use crate::terminal::screen::Screen;
 use explain::procedures::ENABLE_ADOPTION;
+use harness::internal::misuse::Misuse;
 use reports::account::Harm;
 use reports::results::Counts;
 use reports::table::columns;
@@ -24,7 +24,7 @@ pub(super) fn print(
     let is_verbose = work.arguments.verbose;
     let headline = comparison.worst().into_iter().chain([comparison.headline()]).map(|sentence| sentence + ".");
     let needs_care = comparison.winner().is_none() || comparison.needs_care();
-    screen.long_headline(crate::colour::severity_if(false, needs_care), &headline.collect::<Vec<_>>())?;
+    screen.long_headline(crate::terminal::colour::severity_if(false, needs_care), &headline.collect::<Vec<_>>())?;
     // This warning limits the advice, so it follows that.
     let warning = work.io_timeout_warning();
     for alert in comparison.alerts() {
@@ -70,7 +70,7 @@ pub(super) fn print_sweep(
 ) -> Result<(), Misuse> {
     let needs_care =
         sweep.recommended().is_none() || sweep.is_interrupted || sweep.files.iter().any(|it| it.has_split_brains);
-    screen.long_headline(crate::colour::severity_if(false, needs_care), &[sweep.headline() + "."])?;
+    screen.long_headline(crate::terminal::colour::severity_if(false, needs_care), &[sweep.headline() + "."])?;
     let lead = sweep.lead().join(" ");
     if !lead.is_empty() {
         screen.prose(&lead)?;

@@ -1,13 +1,14 @@
 //! `expect --renew`, and `expect` for a world: updates stale seeds and state counts, in all files or in none.
 
 use super::Arguments;
-use crate::harness::gate::plan::{Depth, has_few_states};
-use crate::harness::renewal::{self, Baseline, Renewal};
-use crate::interrupt;
-use crate::misuse::Misuse;
-use crate::progress::Progress;
-use crate::screen::Screen;
-use crate::selection::{file_to_rewrite, word};
+use crate::files::scenarios::file_to_rewrite;
+use crate::terminal::interrupt;
+use crate::terminal::progress::Progress;
+use crate::terminal::screen::Screen;
+use harness::internal::gate::plan::{Depth, has_few_states};
+use harness::internal::input::selection::word;
+use harness::internal::misuse::Misuse;
+use harness::internal::renewal::{self, Baseline, Renewal};
 use lease_core::printable::shown;
 use scenarios::{ProfileName, Scenario};
 use std::path::Path;

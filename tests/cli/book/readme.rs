@@ -36,3 +36,16 @@ fn it_is_red_for_sanlock_3_8_5() {
 fn it_is_green_for_hardened() {
     run_under("hardened");
 }
+
+/// Cargo only warns about a profile line that matches no crate, and a bare `model` would also match a user's own.
+#[test]
+fn the_profile_lines_name_this_version() {
+    let readme = Page::read("README.md").text;
+    let manifest = readme.split("```").find_map(|block| block.strip_prefix("toml\n[dev-dependencies]")).unwrap();
+    let model = concat!("\n\"model@", env!("CARGO_PKG_VERSION_MAJOR"), ".", env!("CARGO_PKG_VERSION_MINOR"), "\" = ");
+    assert!(manifest.contains(model), "{manifest}");
+    let front_page = Page::read("harness/src/lib.rs").text;
+    for line in manifest.lines() {
+        assert!(front_page.contains(line.split("  #").next().unwrap().trim()), "{line}");
+    }
+}

@@ -5,7 +5,7 @@
 
 use super::runs::{Made, Planned};
 use super::sources::{self, Item};
-use crate::harness::gate::plan::Depth;
+use harness::internal::gate::plan::Depth;
 use lease_core::api::Coverage;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -8,8 +8,8 @@ use super::events::{Line, Recording, Step};
 use super::runs::{Planned, SharedScenario, remembered};
 use super::sources;
 use crate::commands::gate::review::cache::{Remembered, checksum_of_file, own_checksum};
-use crate::misuse::{Misuse, plain};
-use crate::screen::Screen;
+use crate::terminal::screen::Screen;
+use harness::internal::misuse::{Misuse, plain};
 use model::history::Property;
 use model::{Event, Instant, Sink};
 use scenarios::RunRequest;
@@ -97,7 +97,7 @@ impl Program {
     pub(super) fn open(path: &Path) -> Result<(Program, Identity), Misuse> {
         let program = Program(path.to_owned());
         let of_file = checksum_of_file(path).ok_or_else(|| program.misuse("a leaselab program", "no readable file"))?;
-        crate::reads::note(path);
+        harness::internal::input::reads::note(path);
         let mut identity: Identity = program.exchange(line(&Question::Identity).into_bytes(), 1, SPARE)?.remove(0);
         identity.checksum = identity.checksum.map(|of_program| format!("{of_file} {of_program}"));
         Ok((program, identity))

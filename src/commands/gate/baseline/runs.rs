@@ -2,7 +2,7 @@
 
 use crate::commands::gate::review::cache::Remembered;
 use crate::commands::gate::review::finding::fingerprint;
-use crate::harness::campaigns::{CampaignOptions, Subject};
+use harness::internal::campaigns::{CampaignOptions, Subject};
 use model::history::Property;
 use scenarios::{Case, Outcome, Policy, ProfileName, Scenario, generated_like};
 use std::collections::BTreeMap;

@@ -3,9 +3,9 @@
 use super::Comparison;
 use super::compare::Compared;
 use crate::commands::gate::review::finding::Finding;
-use crate::harness::gate::checked::GateCheck;
-use crate::invocation::Invocation;
-use crate::run_files::again;
+use harness::internal::describe::again::again;
+use harness::internal::gate::checked::GateCheck;
+use harness::internal::invocation::Invocation;
 use lease_core::printable::shown;
 use reports::results::Expectation;
 use std::fmt::Write as _;

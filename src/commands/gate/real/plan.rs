@@ -3,8 +3,8 @@
 //! The quick gate's checks come first in the deep gate, too, because they find most for their cost.
 
 use super::{conversation, drill};
-use crate::harness::gate::plan::Depth;
-use crate::misuse::Misuse;
+use harness::internal::gate::plan::Depth;
+use harness::internal::misuse::Misuse;
 use lease_core::printable::shown;
 use real::{Drill, Sanlock, drills};
 use scenarios::conversations::{Conversation, conversations, conversations_of_sanlock_5, profile_like};

@@ -2,9 +2,9 @@
 
 use super::{RealGate, Results};
 use crate::commands::gate::review::finding::{Finding, Standing, listed};
-use crate::harness::gate::checked::GateCheck;
-use crate::harness::gate::plan::Depth;
-use crate::sanlock;
+use harness::internal::gate::checked::GateCheck;
+use harness::internal::gate::plan::Depth;
+use harness::internal::input::programs;
 use lease_core::printable::shown;
 use reports::results::Counts;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,7 +20,7 @@ const LISTED_FOR_REVIEW: usize = 3;
 
 impl RealGate {
     pub(in crate::commands::gate) fn green(&self, results: &Results, seconds: u64) -> String {
-        let name = sanlock::title(&self.build.external());
+        let name = programs::title(&self.build.external());
         let mut text = format!("GREEN after {seconds} s: {name} did nothing wrong that is new.\n");
         if !results.runs.is_empty() {
             let scenarios = results.runs.iter().map(|run| &run.scenario.name).collect::<BTreeSet<_>>().len();

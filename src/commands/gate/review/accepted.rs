@@ -3,8 +3,8 @@
 //! `reason:`, the rest of the line says why the difference is intended.
 
 use super::finding::{Finding, Standing};
-use crate::destination::Destination;
-use crate::misuse::{Misuse, plain};
+use crate::files::destination::Destination;
+use harness::internal::misuse::{Misuse, plain};
 use inputs::Source;
 use lease_core::printable::shown;
 use std::io::ErrorKind;
@@ -38,7 +38,7 @@ impl Accepted {
             Err(error) if error.kind() == ErrorKind::NotFound && is_to_be_written && has_folder => HEAD.to_owned(),
             Err(error) => return Err(Misuse::new(format_args!("--accepted: cannot read {file}: {}", plain(&error)))),
         };
-        crate::reads::note(path);
+        harness::internal::input::reads::note(path);
         let lines = text.lines().zip(1..).map(|(line, number)| {
             let hex = |word: &str| u64::from_str_radix(word, 16).ok().filter(|_| word.len() == 16);
             let words = line.split_whitespace().take_while(|word| !word.starts_with('#') && *word != REASON);

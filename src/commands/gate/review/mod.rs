@@ -4,10 +4,10 @@ mod accepted;
 pub(super) mod cache;
 pub(super) mod finding;
 
-use crate::misuse::Misuse;
 use accepted::Accepted;
 use clap::{ArgGroup, Args};
 use finding::{Finding, Standing};
+use harness::internal::misuse::Misuse;
 use lease_core::printable::quoted;
 use std::path::PathBuf;
 

@@ -1,0 +1,67 @@
+//! The options and limits that all steps of a gate share.
+
+use super::plan::Depth;
+use crate::internal::campaigns::{CampaignOptions, Seeds};
+use lease_core::mutants::Mutant;
+use scenarios::ProfileName;
+use std::ops::Range;
+
+/// A bug in the engine may enlarge a state space. The search stops when the space has this many times the expected
+/// states.
+pub(crate) const GROWTH_MAX: u64 = 4;
+/// The memory for a search, in bytes.
+pub const WORLDS_MEMORY: u64 = 2 << 30;
+
+#[derive(Clone, Copy)]
+pub struct GateOptions {
+    pub depth: Depth,
+    /// Where the seeds of each scenario begin.
+    pub first_seed: u64,
+    /// How many seeds each scenario gets. `None`: that depends on its cost.
+    pub seed_count: Option<u64>,
+    /// The number of threads.
+    pub jobs: usize,
+    /// Whether all checks are skipped, to see that the canary notices that.
+    pub blind: bool,
+    /// Whether the gate ends at the first wrong verdict that is not stale.
+    pub fail_fast: bool,
+    /// A deliberate bug in the hardened engine, to see that the gate finds it.
+    pub mutant: Option<Mutant>,
+    /// Whether `--profile` has replaced the profiles of the files.
+    pub is_profile_chosen: bool,
+}
+
+impl GateOptions {
+    pub fn new(depth: Depth, jobs: usize) -> GateOptions {
+        GateOptions {
+            depth,
+            first_seed: 0,
+            seed_count: None,
+            jobs,
+            blind: false,
+            fail_fast: false,
+            mutant: None,
+            is_profile_chosen: false,
+        }
+    }
+
+    pub fn with_seeds(self, seeds: Option<Range<u64>>) -> GateOptions {
+        seeds.map_or(self, |it| GateOptions { first_seed: it.start, seed_count: Some(it.end - it.start), ..self })
+    }
+
+    /// Returns the seeds that the user has chosen, or else the `usual` number of them.
+    pub fn seeds(self, usual: u64) -> Range<u64> {
+        self.first_seed..self.first_seed.saturating_add(self.seed_count.unwrap_or(usual))
+    }
+
+    /// Returns the options for a campaign over these seeds under a profile, with the gate's threads, deliberate bug and
+    /// `blind`.
+    pub fn campaign(self, seeds: Seeds, profile: ProfileName) -> CampaignOptions {
+        CampaignOptions { blind: self.blind, mutant: self.mutant_of(profile), ..CampaignOptions::new(seeds, self.jobs) }
+    }
+
+    /// Returns the deliberate bug for runs under this profile. `None` for all profiles but `hardened`.
+    pub fn mutant_of(self, profile: ProfileName) -> Option<Mutant> {
+        self.mutant.filter(|_| profile == ProfileName::Hardened)
+    }
+}

@@ -1,0 +1,10 @@
+//! Reads what the user names: scenarios, traces, directories and settings.
+
+pub(crate) mod folders;
+pub mod guesses;
+pub mod programs;
+pub mod reads;
+pub mod selection;
+pub mod settings;
+pub mod templates;
+pub mod traces;

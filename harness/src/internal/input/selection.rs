@@ -1,0 +1,212 @@
+//! Translates between words on the command line and scenarios. It finds the scenarios that the user names (files,
+//! folders, and names in the catalogue), and writes the words for commands that select them again.
+//!
+//! The *catalogue* is the set of built-in scenarios. A *story* is a scenario to simulate, as opposed to one whose
+//! states are searched. The canary is built in, too, but outside the catalogue.
+
+use super::templates::Template;
+use super::{folders, reads};
+use crate::internal::canary;
+use crate::internal::misuse::{Misuse, plain};
+use inputs::Source;
+use lease_core::printable::quoted;
+use scenarios::origin::is_own;
+use scenarios::{Scenario, catalogue, generated_named, nearest, scenario_names, sequences, world_names, worlds};
+use std::path::{Path, PathBuf};
+
+/// The size of the largest scenario file, in bytes. The most events, leases and machines need about a quarter of it.
+const SCENARIO_MAX: usize = 32 << 20;
+
+/// The name of a scenario that has no file.
+const PIPED: &str = "standard-input";
+
+/// The kind of scenarios that a verb accepts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    /// Scenarios to simulate.
+    Stories,
+    /// Scenarios with a `[check]` part, whose states are searched completely. Any other that the user names is accepted,
+    /// too, because worlds can be derived from it.
+    Worlds,
+    /// Both.
+    Any,
+}
+
+impl Kind {
+    fn accepts(self, scenario: &Scenario) -> bool {
+        self == Kind::Any || scenario.check.is_some() == (self == Kind::Worlds)
+    }
+
+    /// Returns a scenario that the user has named, or an error if the verb does not accept it.
+    pub fn require(self, scenario: Scenario) -> Result<Scenario, Misuse> {
+        const STORY: &str = "a scenario to simulate";
+        const WORLD: &str = "a small cluster to model-check (a file with a [check] part)";
+        if self != Kind::Stories || self.accepts(&scenario) {
+            return Ok(scenario);
+        }
+        Err(Misuse::new(format_args!(
+            "{}: expected {STORY}, found {WORLD}. To run this one: leaselab check {}",
+            scenario.file,
+            word(&scenario)
+        )))
+    }
+}
+
+pub(crate) fn require_profile(scenario: &Scenario, profile: scenarios::ProfileName) -> Result<(), Misuse> {
+    if scenario.can_run_under(profile) {
+        return Ok(());
+    }
+    let possible = scenario.profiles().map(|it| it.id()).collect::<Vec<_>>().join(" or ");
+    Err(Misuse::new(format_args!("--profile: expected {possible} for {}, found {profile}", scenario.file)))
+}
+
+/// Returns a line for each possible mistake in the files of these scenarios.
+pub fn remarks(scenarios: &[Scenario]) -> impl Iterator<Item = String> {
+    let of_files = scenarios.iter().filter(|scenario| !scenario.remarks.is_empty() && is_own(scenario));
+    of_files.flat_map(|scenario| &scenario.remarks).map(|remark| Misuse::new(remark).to_string())
+}
+
+/// Returns the warning about what the folders among `words` have apart from these scenarios.
+pub fn left_out(words: &[String], scenarios: &[Scenario]) -> Option<String> {
+    let paths = words.iter().filter(|word| Path::new(word).is_dir() && Scenario::named(word).is_none());
+    let used = scenarios.iter().map(|scenario| PathBuf::from(&scenario.file)).collect::<Vec<_>>();
+    folders::warning(&folders::unused(paths.map(PathBuf::from), &used))
+}
+
+/// Returns the scenarios for these words, in the same order. A folder stands for all scenarios in it that the verb
+/// accepts. Without any words, returns those of the catalogue: the ones to simulate, or for [`Kind::Worlds`] all
+/// searches that are not marked as long.
+pub fn read(words: &[String], kind: Kind) -> Result<Vec<Scenario>, Misuse> {
+    if words.is_empty() {
+        return Ok(match kind {
+            Kind::Stories | Kind::Any => catalogue(),
+            Kind::Worlds => worlds().into_iter().filter(is_short).collect(),
+        });
+    }
+    let mut found = Vec::new();
+    for word in words {
+        let path = Path::new(word);
+        // A name of the catalogue wins over a file of the same name. The names of the canary, of generated scenarios
+        // and of sequences do not.
+        if let Some(scenario) = Scenario::named(word) {
+            found.push(kind.require(scenario)?);
+        } else if word == canary::NAME && !path.exists() {
+            found.push(kind.require(canary::scenario())?);
+        } else if let Some(scenario) = made_from_name(word).filter(|_| !path.exists()) {
+            found.push(kind.require(scenario)?);
+        } else if path.is_dir() {
+            let folder = load_folder(path)?.into_iter().filter(|scenario| kind.accepts(scenario)).collect::<Vec<_>>();
+            if folder.is_empty() {
+                let (part, hint) = if kind == Kind::Worlds {
+                    ("with", ". --derive-worlds searches the others")
+                } else {
+                    ("without", "")
+                };
+                return Err(Misuse::new(format_args!(
+                    "{word}: expected scenarios {part} a [check] part, found none{hint}"
+                )));
+            }
+            found.extend(folder);
+        } else if path.exists() || word == "-" {
+            found.push(kind.require(load_file(path)?)?);
+        } else if let Some(file) = Some(PathBuf::from(format!("{word}.toml"))).filter(|file| file.is_file()) {
+            // Results name a scenario without the extension of its file.
+            reads::note(&file);
+            found.push(kind.require(load_file(&file)?)?);
+        } else if let family @ [_, ..] = &family_of_worlds(word)[..]
+            && kind != Kind::Stories
+        {
+            found.extend_from_slice(family);
+        } else if Template::named(word).is_some() {
+            return Err(Misuse::new(format_args!(
+                "{word} is a template, from which you first write a scenario file: `leaselab scenario new {word} -o \
+                 {word}.toml`. Then use that file, as in `leaselab simulate {word}.toml`."
+            )));
+        } else {
+            let near = did_you_mean(word);
+            return Err(Misuse::new(format_args!(
+                "{word}: expected a scenario file, a directory or a built-in scenario (`leaselab list` names them), \
+                 found none{near}"
+            )));
+        }
+    }
+    Ok(found)
+}
+
+/// Returns the short worlds whose names begin with `check-WORD-`.
+fn family_of_worlds(word: &str) -> Vec<Scenario> {
+    let prefix = format!("check-{word}-");
+    world_names().filter(|name| name.starts_with(&prefix)).filter_map(Scenario::named).filter(is_short).collect()
+}
+
+fn is_short(world: &Scenario) -> bool {
+    world.check.as_ref().is_some_and(|check| !check.long)
+}
+
+/// Suggests the name of the catalogue that was probably meant, as the end of an error. Empty if no name is similar.
+pub fn did_you_mean(word: &str) -> String {
+    let near = nearest(word, scenario_names().chain(world_names()));
+    near.map(|near| format!(" (did you mean {near}?)")).unwrap_or_default()
+        + &crate::internal::input::guesses::hint(word).unwrap_or_default()
+}
+
+/// Reads all `*.toml` files in a folder as scenarios, in the order of their names. Fails if there is none. Notes the
+/// files as inputs, so that no output overwrites them.
+fn load_folder(path: &Path) -> Result<Vec<Scenario>, Misuse> {
+    let files = files_in(path, is_scenario_file)?;
+    if files.is_empty() {
+        return Err(Misuse::new(format_args!("{}: expected scenario files (*.toml), found none", path.display())));
+    }
+    files.iter().for_each(|file| reads::note(file));
+    files.iter().map(|file| load_file(file)).collect()
+}
+
+pub fn is_scenario_file(path: &Path) -> bool {
+    path.extension().is_some_and(|end| end == "toml")
+}
+
+/// Returns the wanted files of a folder, in the order of their names.
+pub(crate) fn files_in(path: &Path, is_wanted: fn(&Path) -> bool) -> Result<Vec<PathBuf>, Misuse> {
+    let entries = std::fs::read_dir(path).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+    let entries = entries.map_err(|error| {
+        Misuse::new(format_args!("cannot read the directory {}: {}", path.display(), plain(&error)))
+    })?;
+    let mut files = entries.into_iter().map(|entry| entry.path()).filter(|file| is_wanted(file)).collect::<Vec<_>>();
+    files.sort();
+    Ok(files)
+}
+
+/// Reads a scenario file; `-` is standard input.
+pub fn load_file(path: &Path) -> Result<Scenario, Misuse> {
+    let source = Source::file(path, None);
+    // Only many tables, such as `[[event]]`, make a scenario large.
+    let may_be_large = |text: &str| text.len() < SCENARIO_MAX && text.contains("[[");
+    let text = source.read_document("a scenario", may_be_large).map_err(Misuse::new)?;
+    let stem = source.path().and_then(Path::file_stem).map(|stem| stem.to_string_lossy().into_owned());
+    let mut scenario = Scenario::parse(&stem.unwrap_or_else(|| PIPED.to_owned()), &source.name, &text)?;
+    // The path of a user's file must differ from that of a built-in one, which a part of a campaign stores.
+    if is_own(&scenario) && Scenario::named(&scenario.name).is_some_and(|known| known.file == scenario.file) {
+        scenario.file.insert_str(0, "./");
+    }
+    Ok(scenario)
+}
+
+/// Returns the generated scenario or the sequence with this name.
+pub fn made_from_name(name: &str) -> Option<Scenario> {
+    generated_named(name).or_else(|| scenarios::generated_world_named(name)).or_else(|| sequences::named(name))
+}
+
+/// Returns the options of `simulate` that draw the series to which a generated scenario belongs.
+pub fn generated_options(scenario: &Scenario) -> &'static str {
+    if scenario.needs_sanlock_5() { "--generated --sanlock-5" } else { "--generated" }
+}
+
+/// Returns the word that selects this scenario on the command line: the quoted path of a user's file, or else the name
+/// in the catalogue.
+pub fn word(scenario: &Scenario) -> String {
+    match is_own(scenario) {
+        true if scenario.name == PIPED && scenario.file == Source::file(Path::new("-"), None).name => "-".to_owned(),
+        true => quoted(&scenario.file),
+        false => scenario.name.clone(),
+    }
+}

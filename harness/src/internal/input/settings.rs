@@ -1,0 +1,50 @@
+//! Gives scenarios other settings than their files have.
+
+use crate::internal::misuse::Misuse;
+use scenarios::{Scenario, Settings, with_harm_of_witness};
+
+/// The values of `--set`, or of the library's `set`.
+pub struct GivenSettings {
+    pub set: Vec<Settings>,
+}
+
+impl GivenSettings {
+    pub const UNUSED: &str =
+        "--set does not change traces or files with a [check] part, which keep their own settings.";
+
+    /// Reads the values of the option.
+    pub fn parse(values: &[String]) -> Result<GivenSettings, Misuse> {
+        let parse = |text: &String| text.parse().map_err(|why| Misuse::new(format_args!("--set: {why}, found {text}")));
+        Ok(GivenSettings { set: values.iter().map(parse).collect::<Result<_, _>>()? })
+    }
+
+    /// Returns the scenarios with these settings. Worlds count time in ticks, so they stay as they are.
+    pub fn apply(&self, scenarios: Vec<Scenario>) -> Result<Vec<Scenario>, Misuse> {
+        let scenarios = scenarios.into_iter().map(with_harm_of_witness).collect::<Vec<_>>();
+        if self.set.is_empty() {
+            return Ok(scenarios);
+        }
+        let settings = &self.together()?;
+        if scenarios.iter().all(|scenario| scenario.check.is_some()) {
+            return Err(Misuse::new("--set: expected a scenario to simulate, found only worlds or traces"));
+        }
+        let change = |scenario: Scenario| match scenario.check {
+            Some(_) => Ok(scenario),
+            None => scenario
+                .to_judge_with(settings)
+                .map_err(|why| Misuse::new(format_args!("{} with --set {settings}: {why}", scenario.file))),
+        };
+        scenarios.into_iter().map(change).collect()
+    }
+
+    /// Returns all settings as one value of the option. `None`: there are none, or [`GivenSettings::apply`] refuses
+    /// them.
+    pub fn value(&self) -> Option<String> {
+        self.together().ok().filter(|_| !self.set.is_empty()).as_ref().map(Settings::to_string)
+    }
+
+    fn together(&self) -> Result<Settings, Misuse> {
+        let all = self.set.iter().map(Settings::to_string).collect::<Vec<_>>().join(",");
+        all.parse().map_err(|why| Misuse::new(format_args!("--set: {why}, found {all}")))
+    }
+}

@@ -1,0 +1,20 @@
+//! `--set` of `simulate`, `check` and `gate`.
+
+use clap::Args;
+use harness::internal::input::settings::GivenSettings;
+use scenarios::Settings;
+
+#[derive(Args, Debug)]
+pub(crate) struct SettingOptions {
+    /// Run the scenarios with other settings, such as io_timeout=15,no_path_retry=24, or with faults, such as
+    /// latency=1ms..200ms,power-loss=2min. The keys are those of what-if.
+    /// If you repeat the option, all its settings apply together
+    #[arg(long, value_name = "KEY=VALUE,...", requires = "scenarios")]
+    set: Vec<Settings>,
+}
+
+impl SettingOptions {
+    pub(crate) fn given(&self) -> GivenSettings {
+        GivenSettings { set: self.set.clone() }
+    }
+}

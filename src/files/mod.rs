@@ -1,0 +1,8 @@
+//! The files that commands read and write.
+
+pub(crate) mod destination;
+mod in_use;
+pub(crate) mod pages;
+pub(crate) mod results;
+pub(crate) mod runs;
+pub(crate) mod scenarios;

@@ -1,0 +1,60 @@
+//! Reads the scenarios that a command is given, and prints the warnings about them.
+
+use crate::files::destination::Destination;
+use harness::internal::input::selection::{Kind, left_out, load_file, read, remarks};
+use harness::internal::misuse::Misuse;
+use reports::scope::Skipped;
+use scenarios::Scenario;
+use std::io::Write as _;
+use std::path::Path;
+
+/// Returns the scenarios that [`read`] finds. Prints the remarks about them, and names the other files of their folders.
+pub(crate) fn select(words: &[String], kind: Kind) -> Result<Vec<Scenario>, Misuse> {
+    let scenarios = read(words, kind)?;
+    print_warnings(remarks(&scenarios).chain(left_out(words, &scenarios)));
+    Ok(scenarios)
+}
+
+pub(crate) fn print_warnings(lines: impl Iterator<Item = String>) {
+    for line in lines {
+        // Standard error may be closed.
+        let _ = writeln!(std::io::stderr(), "leaselab: {line}");
+    }
+}
+
+/// Returns the scenarios for these words, apart from those of the catalogue and of folders that `skip` leaves out,
+/// which it returns second. A scenario that the user has named is never left out, and neither are all scenarios: the
+/// caller then says why it cannot run them.
+pub(crate) fn runnable(
+    words: &[String],
+    kind: Kind,
+    skip: impl Fn(&Scenario) -> Option<Skipped>,
+) -> Result<(Vec<Scenario>, Vec<Skipped>), Misuse> {
+    let (mut all, mut skips) = (Vec::new(), Vec::new());
+    for words in words.chunks(1).chain(words.is_empty().then_some(words)) {
+        let is_group = words.iter().all(|word| Path::new(word).is_dir() && Scenario::named(word).is_none());
+        for scenario in read(words, kind)? {
+            skips.push(if is_group { skip(&scenario) } else { None });
+            all.push(scenario);
+        }
+    }
+    print_warnings(remarks(&all).chain(left_out(words, &all)));
+    let has_runnable = skips.iter().any(Option::is_none);
+    let (mut runnable, mut left_out) = (Vec::new(), Vec::new());
+    for (skipped, scenario) in skips.into_iter().zip(all) {
+        match skipped.filter(|_| has_runnable) {
+            Some(skipped) => left_out.push(skipped),
+            None => runnable.push(scenario),
+        }
+    }
+    Ok((runnable, left_out))
+}
+
+/// Returns the file of a scenario as a destination. Fails if someone has edited it since it was read.
+pub(crate) fn file_to_rewrite(scenario: &Scenario) -> Result<Destination, Misuse> {
+    let (file, path) = (&scenario.file, Path::new(&scenario.file));
+    if load_file(path)?.text != scenario.text {
+        return Err(Misuse::new(format_args!("{file}: expected the text that was searched, found an edit. Try again")));
+    }
+    Destination::replacing(path)
+}
