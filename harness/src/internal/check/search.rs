@@ -602,7 +602,19 @@ pub fn with_stop_flag<R>(
     title: &str,
     work: impl FnOnce(&Arc<AtomicBool>, OnProgress<'_>) -> R,
 ) -> R {
-    /// Ends that thread when it is dropped, so also if `work` panics.
+    let (mut work, mut result) = (Some(work), None);
+    watch(search_options, supervisor, title, &mut |stop, report| result = work.take().map(|work| work(stop, report)));
+    result.expect("the work is done once")
+}
+
+/// Not generic, because the code that starts a thread is large.
+fn watch(
+    search_options: &SearchOptions,
+    supervisor: &dyn Supervisor,
+    title: &str,
+    work: &mut dyn FnMut(&Arc<AtomicBool>, OnProgress<'_>),
+) {
+    /// Ends the watching thread when it is dropped, so also if `work` panics.
     struct EndWatcher<'a>(&'a AtomicBool);
     impl Drop for EndWatcher<'_> {
         fn drop(&mut self) {
@@ -622,8 +634,8 @@ pub fn with_stop_flag<R>(
             }
         });
         let _ended = EndWatcher(&ended);
-        work(&stop, &report)
-    })
+        work(&stop, &report);
+    });
 }
 
 /// Says why a search ended early.
