@@ -1,4 +1,4 @@
-//! Tests the catalogue as a whole: its files are complete, and it contains every kind of scenario. `tests/cli/gate.rs`
+//! Tests the catalogue as a whole: its files are complete, and it contains every kind of scenario. `tests/cli/gate/catalogue.rs`
 //! tests whether each scenario has the expected verdict.
 
 use crate::support::root;

@@ -1,4 +1,4 @@
-//! Each stored bug of sanlock is gone with its fix. `tests/cli/stored_bugs.rs` tests that it shows without the fix.
+//! Each stored bug of sanlock is gone with its fix. `tests/cli/traces/stored_bugs.rs` tests that it shows without the fix.
 
 use crate::support::root;
 use model::history::Property;

@@ -1,7 +1,7 @@
 //! Runs the commands that the manual shows, and compares their output with the text.
 
 use super::{Page, RENEW, files, leaselab, renewal, scratch};
-use crate::documents::split_at_part;
+use crate::book::documents::split_at_part;
 use crate::support::{SANLOCK, cores, is_deep, is_renewal, output, root, unwrapped};
 use std::path::{Path, PathBuf};
 
@@ -16,7 +16,7 @@ const EXCEPTIONS: [(&str, &str); 12] = [
     ("gate --sanlock src/", "needs sanlock's source; .ci/run gates the installed sanlock"),
     ("check examples/three-faults.toml --serve", "serves until it is interrupted"),
     ("doctor --tls", "needs a server"),
-    ("list --markdown", "tests/cli/documents.rs compares these pages"),
+    ("list --markdown", "tests/cli/book/documents.rs compares these pages"),
     ("mutants --campaigns", "takes minutes; .ci/run runs one campaign"),
     ("simulate swarm --seeds 0..100000", "needs a scheduler"),
     ("simulate swarm --budget 1h", "needs a scheduler"),
@@ -207,7 +207,7 @@ fn follow_toml(folder: &Path, name: Option<&str>, text: &str) {
 fn follow(page: &Page) {
     println!("following {}", page.name);
     let folder = desk(&page.name);
-    // tests/cli/help.rs runs the examples of the help.
+    // tests/cli/interface/help.rs runs the examples of the help.
     let text =
         split_at_part(&page.text, "commands").map_or(page.text.clone(), |[before, _, after]| [before, after].concat());
     let parts = text.split("```").collect::<Vec<_>>();

@@ -318,7 +318,7 @@ impl Entry {
         Entry { advice, ..self }
     }
 
-    /// Sets an advice that stops something or writes to a disk. `tests/cli/risky_advice.rs` lists each with its
+    /// Sets an advice that stops something or writes to a disk. `tests/cli/operators/risky_advice.rs` lists each with its
     /// evidence.
     const fn drastic(self, advice: &'static str) -> Entry {
         Entry { advice, is_drastic: true, ..self }

@@ -1,0 +1,6 @@
+//! Tests the account of a run: its steps, its cause and its remedies.
+
+mod agree_with_trace;
+mod remedies;
+mod steps;
+mod subjects;

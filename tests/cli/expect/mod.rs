@@ -1,0 +1,3 @@
+//! Tests `expect`.
+
+mod renewal;

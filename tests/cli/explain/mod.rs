@@ -1,0 +1,6 @@
+//! Tests `explain` and `list`.
+
+mod lookups;
+mod matching;
+pub(crate) mod messages;
+mod usage;

@@ -1,0 +1,11 @@
+//! Tests what faults do to a simulated cluster.
+
+mod crowds;
+mod disk;
+mod injection;
+mod migrations;
+mod model;
+mod nfs_failures;
+mod overlapping;
+mod served_storage;
+mod storage_settings;

@@ -1,0 +1,15 @@
+//! Tests `gate`.
+
+pub(crate) mod accepted;
+pub(crate) mod agrees_with_simulate;
+mod assumptions;
+mod baseline;
+pub(crate) mod catalogue;
+mod generated_files;
+mod hard_cases;
+mod not_exercised;
+mod own_files;
+mod self_tests;
+mod untested_input;
+mod unused_keys;
+mod walkthrough;

@@ -1,0 +1,3 @@
+//! Tests `image`.
+
+mod domains;

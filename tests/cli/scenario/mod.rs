@@ -1,0 +1,4 @@
+//! Tests `scenario new` and `scenario import`.
+
+mod import;
+pub(crate) mod recipes;

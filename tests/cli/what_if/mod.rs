@@ -1,0 +1,5 @@
+//! Tests `what-if`.
+
+mod agrees_with_tune;
+mod pairs;
+mod sweeps;
