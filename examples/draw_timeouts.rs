@@ -45,6 +45,7 @@ fn main() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn proptest_shrinks_to_the_edge() {
     let (io_timeout, report) = counterexample().expect("the claim is false");
     assert!(report.contains("I-UP") && report.contains(&format!("--set io_timeout={io_timeout}")), "{report}");

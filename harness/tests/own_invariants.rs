@@ -38,6 +38,7 @@ fn property(report: &Report) -> Option<&str> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_violation_shrinks_and_stays_red() {
     for name in [
         "version below 3",
@@ -67,6 +68,7 @@ fn a_violation_shrinks_and_stays_red() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn names_that_differ_in_a_digit_are_two_invariants() {
     // Without C's reboot, which the first invariant does not need, the second is violated much sooner. The shrinker must not go there.
     let version = |view: &View<'_>| view.leader("R1").map_or(0, |it| it.version);
@@ -98,6 +100,7 @@ fn a_panic_in_an_invariant_has_its_message_and_location() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_violation_after_an_accepted_one_counts_and_is_recorded() {
     let mut has_split = false;
     let gate = Gate::new(["examples/three-faults.toml"]).profile(ProfileName::Sanlock385).set("io_timeout=10");
@@ -111,6 +114,7 @@ fn a_violation_after_an_accepted_one_counts_and_is_recorded() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_violation_in_a_hard_case_counts_after_an_accepted_one() {
     let text = include_str!("../../tests/data/accepted/wrong-status.toml");
     let (text, seed) = (text.split("# Added").next().unwrap(), 7_000_000_000_000);
@@ -147,6 +151,7 @@ fn shared_state_is_red_but_not_shrunk() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn worlds_say_that_they_did_not_check() {
     let scenario = scenarios::Scenario::named("daemon-crash").unwrap();
     let case = scenarios::Case::new(&scenario, ProfileName::Sanlock385, 0);

@@ -27,6 +27,7 @@ pub(crate) fn assert_replays_strictly(trace: &Trace) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn pauses_do_not_change_a_run() {
     let stride = if crate::depth::is_deep() { 1 } else { 12 };
     for (seed, scenario) in (0..).zip(catalogue()).step_by(stride) {
@@ -43,6 +44,7 @@ fn pauses_do_not_change_a_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_orders_replay_strictly_and_break_no_invariant() {
     let stormy = "workload = { processes = 1 }\nrun = { duration = \"2h\" }\n\
         faults = { latency = \"1ms..200ms\", power-loss = { every = \"300s\" }, cut = { every = \"200s\" } }\n";
@@ -124,7 +126,7 @@ fn mistakes_and_endless_waits_are_errors() {
     let cases: [(Test, &str); 10] = [
         (|it| it.crash("X"), r#"expected a host of the scenario (A, B, C), found "X""#),
         (|it| it.acquire("A", "vm1").map(drop), r#"expected a lease of the scenario (R1), found "vm1""#),
-        (|it| it.run_until(secs(1), |view| view.is_up("a")), "panicked at tests/library/stepping.rs"),
+        (|it| it.run_until(secs(1), |view| view.is_up("a")), "panicked at harness/tests/stepping.rs"),
         (|it| it.crash("A").and_then(|()| it.acquire("A", "R1")).map(drop), "found that A is down"),
         (|it| it.start_acquire("A", "R1").and_then(|_| it.release("A", "R1")).map(drop), "one request at a time"),
         (|it| it.run_until(secs(5), |view| !view.is_up("A")), "to hold within 5s"),
@@ -170,6 +172,7 @@ fn a_panic_is_the_tests_and_names_its_seed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_built_in_violation_fails_even_if_the_test_ignores_it() {
     let sim = Sim::new("daemon-crash").profile(ProfileName::Sanlock385);
     let error = sim.run(|cluster| cluster.run_to_end().or(Ok(()))).unwrap_err();

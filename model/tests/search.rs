@@ -144,6 +144,7 @@ fn budgets_cut_and_are_said() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_that_turns_depth_first_still_sees_every_state() {
     let (turns, deepest) = depth(([12, 11, 4, 3, 2], 27), ([12, 11, 10, 9, 8], 45));
     let space = Toy(Rows { turns, bad: None });

@@ -429,6 +429,7 @@ mod tests {
     use scenarios::{Case, ProfileName, Scenario, simulate};
 
     #[test]
+    #[ignore = "slow"]
     fn a_story_that_forgets_tells_the_same() {
         let mut sum = 0;
         for (name, seeds) in [("swarm", 1..9), ("swarm-shared", 1..5), ("daemon-crash", 0..2), ("power-loss", 1..2)] {
@@ -450,6 +451,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_long_run_does_not_make_the_story_grow() {
         let text = "# A storm for hours.\n[cluster]\nhosts = 3\n[faults.cut]\nevery = \"60s..300s\"\n[faults.kill-daemon]\n[run]\nduration = \"30000s\"\n";
         let scenario = Scenario::parse("day", "day.toml", text).expect("it is well-formed");

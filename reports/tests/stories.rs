@@ -62,6 +62,7 @@ fn a_power_loss_and_what_came_of_it_is_told() {
 
 /// Each violation that the catalogue expects has a short summary that ends with it. `--nocapture` shows the summaries.
 #[test]
+#[ignore = "slow"]
 fn each_expected_violation_is_told_in_few_lines() {
     let mut stories = 0;
     for scenario in catalogue() {

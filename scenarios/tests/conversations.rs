@@ -5,6 +5,7 @@ use scenarios::ProfileName;
 use scenarios::conversations::{Disagreement, conversations, conversations_of_sanlock_5};
 
 #[test]
+#[ignore = "slow"]
 fn the_engine_answers_as_was_recorded() {
     let all = [conversations(), conversations_of_sanlock_5()].concat();
     let asked =

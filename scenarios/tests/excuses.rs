@@ -127,6 +127,7 @@ const KNOWN_STEPS: [(&str, u64); 8] = [
 
 /// `tests/interop` does the same for the excuses of real daemons.
 #[test]
+#[ignore = "slow"]
 fn each_excuse_of_the_engine_is_needed_and_no_other() {
     let own = Excuse::ALL
         .iter()

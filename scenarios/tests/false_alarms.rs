@@ -94,6 +94,7 @@ fn a_group_that_lvmlockd_has_forgotten_is_not_adopted() {
 
 /// A process with a killpath has leases in two lockspaces, which fail in the same second or in two.
 #[test]
+#[ignore = "slow"]
 fn a_killpath_runs_once_for_two_lockspaces() {
     let scenario = Scenario::parse("two", "two.toml", include_str!("data/killpath-and-two-lockspaces.toml")).unwrap();
     for seed in 0..20 {

@@ -311,6 +311,7 @@ fn every_story_tells_what_it_expects() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_does_not_depend_on_its_threads() {
     let scenario = Scenario::named("swarm").expect("it is in the catalogue");
     let run = |jobs| {

@@ -51,6 +51,7 @@ fn a_name_leads_back_to_its_seed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_find_is_shrunk_to_a_file_that_expects_it() {
     let profile = ProfileName::Sanlock385;
     let violates = |seed: &u64| !simulate(&generated(*seed), profile, *seed, &mut ()).verdict.holds();
@@ -101,6 +102,7 @@ fn a_record_makes_a_host_wait_for_an_owner_that_is_gone() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_generated_scenarios_have_found_is_fixed() {
     for file in std::fs::read_dir("tests/data/found").unwrap() {
         let path = file.unwrap().path();

@@ -50,6 +50,7 @@ fn the_check_after_a_release_looks_at_few_resources_and_misses_no_new_claim() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_owners_are_found_alike_without_the_other_checks() {
     let mut violations = 0;
     for scenario in sample(catalogue().iter().filter(|scenario| scenario.check.is_none()), 3) {

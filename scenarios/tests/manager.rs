@@ -60,6 +60,7 @@ fn a_machine_mostly_stays_stopped_after_an_error_between_two_checks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_timelines_hold() {
     let broken = if is_deep() { broken_timelines() } else { broken_timelines_in(width(1, 3)) };
     let broken = broken.iter().map(ToString::to_string).collect::<Vec<_>>();

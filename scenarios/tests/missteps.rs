@@ -19,6 +19,7 @@ fn shows(scenario: &Scenario, symptom: Symptom) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_missing_safeguard_is_a_misstep() {
     let rows = [
         ("rejoin", "swarm", Symptom::HostIdClaimedTooEarly),

@@ -116,6 +116,7 @@ fn goes_as_usual(called: &Called) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn labels_of_hosts_change_nothing() {
     let long = |letter: &str, length| letter.repeat(length);
     let labels = [
@@ -132,6 +133,7 @@ fn labels_of_hosts_change_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn names_on_disk_change_nothing() {
     let names = [
         "a\nb\n[x]",

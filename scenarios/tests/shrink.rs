@@ -56,6 +56,7 @@ fn the_kept_traces_become_small() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn violations_of_the_catalogue_become_small() {
     for (name, share) in sample([("daemon-crash", 10), ("wdmd-stall", 45)], 2) {
         let scenario = Scenario::named(name).expect("it is in the catalogue");

@@ -21,6 +21,7 @@ fn written(name: &str, profile: ProfileName, seed: u64) -> (Trace, String) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_story_is_replayed_to_the_byte() {
     // The scenarios alternate between the profiles. To run both would only take twice as long.
     for (scenario, profile) in sample(catalogue().iter().zip(ProfileName::ENGINES.into_iter().cycle()), 15) {
@@ -64,6 +65,7 @@ fn error(text: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_trace_that_was_cut_off_is_noticed_wherever() {
     let (_, text) = written("power-loss", ProfileName::Hardened, 3);
     let lines = text.lines().count();

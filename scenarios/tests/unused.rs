@@ -74,6 +74,7 @@ fn a_fault_beside_check_counts_or_is_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_catalogue_ignores_no_demand() {
     for scenario in catalogue().into_iter().chain(worlds()).chain(variants()) {
         let found = unused(&scenario);

@@ -52,27 +52,6 @@ fn a_bad_formula_is_refused_with_its_line() {
     }
 }
 
-/// No seed leaves a window, and some come within 10 s of each end. `ONLY` selects scenarios by parts of their names.
-#[test]
-#[ignore = "long: SEEDS=100000 cargo test --release -p scenarios --test main -- --ignored --nocapture windows"]
-#[allow(clippy::disallowed_methods)]
-fn the_windows_of_the_catalogue_hold_and_are_tight() {
-    let seeds = std::env::var("SEEDS").map_or(100_000, |seeds| seeds.parse().expect("a number"));
-    let only = std::env::var("ONLY").unwrap_or_default();
-    let folder = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/catalog")).unwrap();
-    let mut wrong = Vec::new();
-    for path in folder.map(|entry| entry.unwrap().path()).collect::<std::collections::BTreeSet<_>>() {
-        let (name, text) = (path.file_name().unwrap().to_string_lossy(), std::fs::read_to_string(&path).unwrap());
-        if text.contains("restart_within") && only.split(' ').any(|part| name.contains(part)) {
-            let scenario = Scenario::parse(&name, &name, &text).unwrap();
-            if *scenario.expected(ProfileName::Hardened) == Expected::Holds && !fits(&scenario, seeds) {
-                wrong.push(scenario.name);
-            }
-        }
-    }
-    assert!(wrong.is_empty(), "{wrong:?}");
-}
-
 /// Prints the window of each machine, and its shortest and longest downtime with their seeds.
 fn fits(scenario: &Scenario, seeds: u64) -> bool {
     let (mut seen, mut violations) = (vec![Vec::new(); scenario.vms.len()], Vec::new());
@@ -102,4 +81,29 @@ fn fits(scenario: &Scenario, seeds: u64) -> bool {
     let violated = violations.first().map(|(id, seed)| format!(" VIOLATED in {}: {id} {seed}", violations.len()));
     println!("{line}{}{}", if is_tight { "" } else { " WIDE" }, violated.unwrap_or_default());
     is_tight && violations.is_empty()
+}
+
+mod on_request {
+    use super::*;
+
+    /// No seed leaves a window, and some come within 10 s of each end. `ONLY` selects scenarios by parts of their names.
+    #[test]
+    #[ignore = "long: SEEDS=100000 cargo test --release -p scenarios --test main -- --ignored --nocapture windows"]
+    #[allow(clippy::disallowed_methods)]
+    fn the_windows_of_the_catalogue_hold_and_are_tight() {
+        let seeds = std::env::var("SEEDS").map_or(100_000, |seeds| seeds.parse().expect("a number"));
+        let only = std::env::var("ONLY").unwrap_or_default();
+        let folder = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/catalog")).unwrap();
+        let mut wrong = Vec::new();
+        for path in folder.map(|entry| entry.unwrap().path()).collect::<std::collections::BTreeSet<_>>() {
+            let (name, text) = (path.file_name().unwrap().to_string_lossy(), std::fs::read_to_string(&path).unwrap());
+            if text.contains("restart_within") && only.split(' ').any(|part| name.contains(part)) {
+                let scenario = Scenario::parse(&name, &name, &text).unwrap();
+                if *scenario.expected(ProfileName::Hardened) == Expected::Holds && !fits(&scenario, seeds) {
+                    wrong.push(scenario.name);
+                }
+            }
+        }
+        assert!(wrong.is_empty(), "{wrong:?}");
+    }
 }

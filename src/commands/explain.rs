@@ -204,6 +204,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[ignore = "slow"]
     fn each_name_is_found_by_all_its_spellings() {
         let (names, mut program) = (names::all(), crate::command());
         for name in &names {

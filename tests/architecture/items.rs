@@ -15,7 +15,7 @@ const CRATES: [&str; 5] = ["lease-core", "sim-disk", "model", "scenarios", "repo
 const PARTS: [(&str, &str); 3] =
     [("harness", "harness/src"), ("scenario_file", "scenarios/file/src"), ("scenario_run", "scenarios/run/src")];
 const LIST: &str = "tests/architecture/items.txt";
-const RENEW: &str = "UPDATE_EXPECT=1 cargo test --test architecture public_items";
+const RENEW: &str = "UPDATE_EXPECT=1 cargo test --test architecture -- --include-ignored public_items";
 
 fn line(item: &PublicItem) -> String {
     let note = match (item.is_exhaustive, item.is_hidden) {
@@ -41,6 +41,7 @@ fn differences(items: &BTreeSet<PublicItem>, list: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn public_items_are_on_the_list() {
     let (root, mut crates) = (Path::new(env!("CARGO_MANIFEST_DIR")), Crates::default());
     for name in CRATES {

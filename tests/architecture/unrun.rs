@@ -85,3 +85,15 @@ fn each_doc_test_is_in_a_crate_that_runs_them() {
     let files = unrun(&files_with_running("doctest"), has_example);
     assert!(files.is_empty(), "remove `doctest = false` from the crates of {files:?}");
 }
+
+/// The slow tier is all ignored tests outside the modules `on_request`. So no other test may be ignored there, and no slow
+/// one inside.
+#[test]
+fn each_ignored_test_is_slow_or_on_request() {
+    let is_misplaced = |text: &str| {
+        let (tiers, on_request) = text.split_once("\nmod on_request {").unwrap_or((text, ""));
+        let (slow, is_ignore) = (r#"#[ignore = "slow"]"#, |line: &&str| line.starts_with("#[ignore"));
+        tiers.lines().map(str::trim).filter(is_ignore).any(|line| line != slow) || on_request.contains(slow)
+    };
+    assert_eq!(unrun(&BTreeSet::new(), is_misplaced), [""; 0].map(PathBuf::from));
+}

@@ -1,7 +1,7 @@
 //! The real sanlock 3.8.5 still answers the recorded conversations as they state.
 //!
 //! To draw and record new conversations, run
-//! `cargo test --release --test interop -- --ignored --nocapture record`.
+//! `cargo test --release --test interop -- --ignored --nocapture on_request::record`.
 
 use crate::lab::Lab;
 use crate::support::{depth, sample, sanlock_is_installed};
@@ -21,6 +21,7 @@ fn areas(number: usize) -> Areas {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_real_daemon_answers_as_was_recorded() {
     let mut all = conversations();
     all.retain(|asked| !waits(asked) && !asked.needs_simulated_disk());
@@ -29,15 +30,6 @@ fn the_real_daemon_answers_as_was_recorded() {
     all.sort_by_key(|asked| asked.lines(&Areas::default()).any(|(_, line)| line.text.ends_with(" leave")));
     let labs = depth(3, LABS);
     ask_in_labs("asked", &(0..labs).map(|lab| all.iter().skip(lab).step_by(labs).collect()).collect::<Vec<_>>());
-}
-
-/// Each conversation needs three daemons of its own, because hosts die in it.
-#[test]
-#[ignore = "takes a minute and 150 daemons"]
-fn the_real_daemon_answers_as_was_recorded_where_time_passes() {
-    let mut all = conversations();
-    all.retain(|asked| waits(asked) && !asked.needs_simulated_disk());
-    ask_in_labs("waited", &all.iter().map(|one| vec![one]).collect::<Vec<_>>());
 }
 
 fn waits(asked: &Conversation) -> bool {
@@ -94,27 +86,6 @@ fn ask_again<'a>(name: &str, conversations: &[&'a Conversation]) -> Vec<(&'a Con
 const DRAWN: [(Subject, u64, usize); 4] =
     [(Subject::Holds, 160, 20), (Subject::Index, 40, 10), (Subject::Calls, 24, 1), (Subject::Hosts, 24, 1)];
 
-/// Draws conversations, and records the answers of the real daemons. If the hardened profile answers differently, the
-/// record contains its answer as well. If the engine answers differently under `sanlock_3_8_5`, that is a bug of the
-/// engine, so the test prints it.
-#[test]
-#[ignore = "writes scenarios/conversations/drawn.txt"]
-fn record() {
-    assert!(sanlock_is_installed());
-    let mut text = String::new();
-    for (subject, count, together) in DRAWN {
-        let seeds = (0..count).collect::<Vec<_>>();
-        let recorded = std::thread::scope(|scope| {
-            let labs = seeds.chunks(together).map(|seeds| scope.spawn(move || recorded(subject, seeds)));
-            labs.collect::<Vec<_>>().into_iter().map(|lab| lab.join().expect("it asked")).collect::<String>()
-        });
-        text.push_str(&recorded);
-    }
-    let header =
-        "# Drawn at random and recorded with sanlock 3.8.5 by the test `interop conversations`; see answers.txt.\n";
-    std::fs::write("scenarios/conversations/drawn.txt", header.to_owned() + &text).expect("can be written");
-}
-
 fn recorded(subject: Subject, seeds: &[u64]) -> String {
     let mut lab = Lab::new(&format!("record-{}-{}", subject.title().replace(' ', "-"), seeds[0]), seeds.len());
     let mut text = String::new();
@@ -152,4 +123,38 @@ fn recorded(subject: Subject, seeds: &[u64]) -> String {
         lab.end();
     }
     text
+}
+
+mod on_request {
+    use super::*;
+
+    /// Each conversation needs three daemons of its own, because hosts die in it.
+    #[test]
+    #[ignore = "takes a minute and 150 daemons"]
+    fn the_real_daemon_answers_as_was_recorded_where_time_passes() {
+        let mut all = conversations();
+        all.retain(|asked| waits(asked) && !asked.needs_simulated_disk());
+        ask_in_labs("waited", &all.iter().map(|one| vec![one]).collect::<Vec<_>>());
+    }
+
+    /// Draws conversations, and records the answers of the real daemons. If the hardened profile answers differently, the
+    /// record contains its answer as well. If the engine answers differently under `sanlock_3_8_5`, that is a bug of the
+    /// engine, so the test prints it.
+    #[test]
+    #[ignore = "writes scenarios/conversations/drawn.txt"]
+    fn record() {
+        assert!(sanlock_is_installed());
+        let mut text = String::new();
+        for (subject, count, together) in DRAWN {
+            let seeds = (0..count).collect::<Vec<_>>();
+            let recorded = std::thread::scope(|scope| {
+                let labs = seeds.chunks(together).map(|seeds| scope.spawn(move || recorded(subject, seeds)));
+                labs.collect::<Vec<_>>().into_iter().map(|lab| lab.join().expect("it asked")).collect::<String>()
+            });
+            text.push_str(&recorded);
+        }
+        let header =
+            "# Drawn at random and recorded with sanlock 3.8.5 by the test `interop conversations`; see answers.txt.\n";
+        std::fs::write("scenarios/conversations/drawn.txt", header.to_owned() + &text).expect("can be written");
+    }
 }

@@ -77,6 +77,7 @@ fn kind(first: &[u8], geometry: Geometry, index: u64) -> SectorKind {
 
 /// Each sector of each image has a known kind. After decoding, it is encoded to the same bytes.
 #[test]
+#[ignore = "slow"]
 fn every_sector_is_known_and_comes_back() {
     let mut counts = BTreeMap::new();
     let mut opaque = Vec::new();

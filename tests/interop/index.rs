@@ -105,6 +105,7 @@ fn act_at(folder: &Path, place: &str) -> (String, Option<i32>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sanlock_and_leaselab_work_on_an_index_in_turn() {
     if !sanlock_is_installed() {
         return;
@@ -119,6 +120,7 @@ fn sanlock_and_leaselab_work_on_an_index_in_turn() {
 /// Administrators of two hosts have created, deleted and rebuilt at the same time, and some hosts have crashed. The
 /// real tool must read the result as we do, and rebuild it to the same bytes.
 #[test]
+#[ignore = "slow"]
 fn sanlock_reads_what_races_left() {
     if !sanlock_is_installed() {
         return;

@@ -466,6 +466,7 @@ fn compare(name: &str, profile: ProfileName, seed: u64, folder: &Path, seen: &mu
 }
 
 #[test]
+#[ignore = "slow"]
 fn sanlock_reads_what_happened() {
     if !sanlock_is_installed() {
         return;

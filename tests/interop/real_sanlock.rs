@@ -33,6 +33,7 @@ fn says(folder: &Path, arguments: &str, status: i32, words: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn pool_and_hosted_engine_have_the_same_outcomes() {
     if sanlock_is_installed() {
         let broken = broken_timelines_with(&real::Sanlock::open(Path::new(SANLOCK), None).unwrap().external());
@@ -60,6 +61,7 @@ fn a_seed_gives_one_digest_in_any_sandbox_and_thread() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_violation_is_recorded_replayed_shrunk_and_shown() {
     if !sanlock_is_installed() {
         return;
@@ -145,6 +147,7 @@ fn engine_and_daemon_agree_in_a_sample() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_reproducer_runs_without_leaselab() {
     if !sanlock_is_installed() {
         return;
@@ -159,30 +162,35 @@ fn a_reproducer_runs_without_leaselab() {
     says(here, "confirm daemon-crash --export out", 2, "expected a new or empty directory");
 }
 
-/// Leaves out the conversations with a difference that `compare` knows.
-#[test]
-#[ignore = "writes scenarios/conversations/faults.txt"]
-fn record() {
-    let real = real::Sanlock::open(Path::new(SANLOCK), None).unwrap().external();
-    let mut text =
-        "# Drawn at random and recorded with sanlock 3.8.5 by the test `real_sanlock`; see answers.txt.\n".to_owned();
-    for (subject, count) in [(Subject::Faults, 120), (Subject::Signals, 24)] {
-        let agreed = (0..).filter_map(|seed| {
-            let drawn = subject.drawn(seed);
-            let [old, new] = ProfileName::ENGINES.map(|profile| answers(&drawn, profile, None).collect::<Vec<_>>());
-            let is_equal = answers(&drawn, ProfileName::Sanlock385, Some(&real)).eq(old.iter().cloned());
-            is_equal.then_some((seed, drawn, old, new))
-        });
-        for (seed, drawn, old, new) in agreed.take(count) {
-            text += &format!("\n== {} {seed}\n", subject.title());
-            for (line, (old, new)) in drawn.iter().zip(old.iter().zip(&new)) {
-                text += &match line.ends_with(" =") {
-                    false => format!("{line}\n"),
-                    true if old == new => format!("{line} {old}\n"),
-                    true => format!("{line} {old} | {new}\n"),
-                };
+mod on_request {
+    use super::*;
+
+    /// Leaves out the conversations with a difference that `compare` knows.
+    #[test]
+    #[ignore = "writes scenarios/conversations/faults.txt"]
+    fn record() {
+        let real = real::Sanlock::open(Path::new(SANLOCK), None).unwrap().external();
+        let mut text =
+            "# Drawn at random and recorded with sanlock 3.8.5 by the test `real_sanlock`; see answers.txt.\n"
+                .to_owned();
+        for (subject, count) in [(Subject::Faults, 120), (Subject::Signals, 24)] {
+            let agreed = (0..).filter_map(|seed| {
+                let drawn = subject.drawn(seed);
+                let [old, new] = ProfileName::ENGINES.map(|profile| answers(&drawn, profile, None).collect::<Vec<_>>());
+                let is_equal = answers(&drawn, ProfileName::Sanlock385, Some(&real)).eq(old.iter().cloned());
+                is_equal.then_some((seed, drawn, old, new))
+            });
+            for (seed, drawn, old, new) in agreed.take(count) {
+                text += &format!("\n== {} {seed}\n", subject.title());
+                for (line, (old, new)) in drawn.iter().zip(old.iter().zip(&new)) {
+                    text += &match line.ends_with(" =") {
+                        false => format!("{line}\n"),
+                        true if old == new => format!("{line} {old}\n"),
+                        true => format!("{line} {old} | {new}\n"),
+                    };
+                }
             }
         }
+        std::fs::write("scenarios/conversations/faults.txt", text).unwrap();
     }
-    std::fs::write("scenarios/conversations/faults.txt", text).unwrap();
 }

@@ -222,22 +222,26 @@ fn check_all(shift: impl Fn(u64) -> Shift) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn shifting_the_clock_of_one_host() {
     check_all(|seed| Shift::Clock(Host((seed % 2) as u8), HostId(seed % 2 + 1), 1_000 + seed * 77_777));
 }
 
 #[test]
+#[ignore = "slow"]
 fn shifting_all_lease_versions() {
     check_all(|seed| Shift::Lver(1 + seed * 1_000));
 }
 
 #[test]
+#[ignore = "slow"]
 fn shifting_all_ballot_numbers() {
     // The catalogue's geometries have the strides 2000 and 250. Both divide this shift.
     check_all(|seed| Shift::Mbal(2_000 * (1 + seed)));
 }
 
 #[test]
+#[ignore = "slow"]
 fn shifting_all_generations() {
     check_all(|seed| Shift::Generation(1 + seed * 5));
 }

@@ -103,6 +103,7 @@ fn with_settings() -> impl Iterator<Item = (Culprit, Trace)> {
 
 /// The violation is rare, and `hardened` cannot imitate how 5.1.1 counts for an owner that it has not scanned.
 #[test]
+#[ignore = "slow"]
 fn a_newcomer_among_other_faults_is_named_as_the_cause() {
     let scenario = Scenario::named("wdmd-killed").expect("it is in the catalogue");
     let run = run_of(&scenario, ProfileName::Sanlock51, 26).expect("two hosts own the lease");
@@ -112,6 +113,7 @@ fn a_newcomer_among_other_faults_is_named_as_the_cause() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn planted_causes_are_named_and_no_others() {
     let planted = with_weak_points().take(depth(3, 76)).chain(with_settings().take(depth(3, 24)));
     let (mut all, mut right, mut wrong) = (0, 0, Vec::new());
@@ -131,6 +133,7 @@ fn planted_causes_are_named_and_no_others() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rare_kill_is_blamed_on_the_nfs_timeout() {
     let run = run_of(&parse(FILER), ProfileName::Sanlock385, 86).expect("db is killed");
     let (named, page) = page_of(&run);

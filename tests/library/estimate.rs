@@ -51,11 +51,15 @@ fn about_95_of_100_intervals_contain_the_probability() {
     assert!(containing >= depth(17, 90) && runs > 2.0, "{containing} intervals, {runs} runs per seed");
 }
 
-#[test]
-#[ignore = "takes two minutes"]
-fn about_95_of_100_intervals_contain_the_probability_with_random_faults() {
-    let behaviours = Behaviours { with: Vec::new(), without: vec!["rejoin".to_owned()] };
-    let swarm = Scenario::named("swarm").expect("it is in the catalogue").with_behaviours(&behaviours);
-    let (containing, runs) = containing(&swarm.expect("it is a behaviour"), ProfileName::Hardened, 50, 15_000, 100);
-    assert!(containing >= 90 && runs > 2.0, "{containing} intervals, {runs} runs per seed");
+mod on_request {
+    use super::*;
+
+    #[test]
+    #[ignore = "takes two minutes"]
+    fn about_95_of_100_intervals_contain_the_probability_with_random_faults() {
+        let behaviours = Behaviours { with: Vec::new(), without: vec!["rejoin".to_owned()] };
+        let swarm = Scenario::named("swarm").expect("it is in the catalogue").with_behaviours(&behaviours);
+        let (containing, runs) = containing(&swarm.expect("it is a behaviour"), ProfileName::Hardened, 50, 15_000, 100);
+        assert!(containing >= 90 && runs > 2.0, "{containing} intervals, {runs} runs per seed");
+    }
 }

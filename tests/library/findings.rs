@@ -25,6 +25,7 @@ fn contradictions(trials: impl Iterator<Item = Trial>, seeds: u64) -> Vec<String
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_variation_ends_as_the_conditions_say() {
     let trials = variations::all().into_iter().filter(|trial| trial.variation != Variation::Remedy);
     let (newcomer, others): (Vec<_>, Vec<_>) = trials.partition(|trial| trial.finding.scenario == "newcomer-no-fault");
@@ -61,6 +62,7 @@ fn different_io_timeouts_give_a_shared_volume_two_writers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn lvmlockd_meets_the_newcomer_only_if_three_reads_can_take_a_minute() {
     let text = file_named("lvm-newcomer-slow-reads").to_string();
     let is_shown = |text: &str, seeds| {

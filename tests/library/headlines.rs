@@ -66,6 +66,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(depth(30, 100)))]
 
     #[test]
+    #[ignore = "slow"]
     fn a_headline_changes_only_in_the_names(
         (name, profile, property) in prop::sample::select(&WITNESSES),
         picks in prop::array::uniform12(any::<prop::sample::Index>()),

@@ -68,6 +68,7 @@ fn judge_file(file: &'static str) -> (usize, Vec<String>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rare_failure_is_blamed_on_the_flaw_that_it_needs_or_on_none() {
     let files = FILES.split("# ").skip(1).step_by(width(8, 1)).collect::<Vec<_>>();
     let (right, wrong): (Vec<_>, Vec<_>) =
@@ -78,6 +79,7 @@ fn a_rare_failure_is_blamed_on_the_flaw_that_it_needs_or_on_none() {
 
 /// Each of these seeds passes with `release_retry`, and with four to six other fixes.
 #[test]
+#[ignore = "slow"]
 fn a_fix_that_only_reshuffles_the_run_is_not_blamed() {
     let scenario = parse(THREE_FAULTS);
     for (seed, flaw) in
@@ -90,6 +92,7 @@ fn a_fix_that_only_reshuffles_the_run_is_not_blamed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_steps_name_the_torn_write_and_no_bystander() {
     let scenario = parse(THREE_FAULTS);
     for seed in SPLIT_BRAINS {
@@ -137,6 +140,7 @@ fn shrunk(case: &Case<'_>) -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_race_shrinks_with_its_bug() {
     let scenario = parse(THREE_FAULTS);
     let shrunk = |seed| shrunk(&case(&scenario, ProfileName::Sanlock385, Property::Exclusion, seed));

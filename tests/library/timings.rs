@@ -211,6 +211,7 @@ fn success(joins: &[(f64, Result<(), Refusal>)], index: usize) -> Option<f64> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn times_agree_with_the_real_daemon() {
     let mut table = String::from("cell                                      N   simulated s        measured s\n");
     let (seeds, mut wrong) = (depth(150, 1_000), Vec::new());

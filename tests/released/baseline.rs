@@ -63,6 +63,7 @@ fn an_older_baseline_is_asked_and_understood() {
 
 /// The accepted difference no longer occurs, so the gate drops its line and keeps the rest.
 #[test]
+#[ignore = "slow"]
 fn accepted_differences_with_reasons_are_read() {
     let here = &folder("released-accepted");
     STORED.give("leaselab.accepted", here);

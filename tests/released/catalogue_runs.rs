@@ -37,6 +37,7 @@ fn has_skipped(done: &Done, words: &str, status: i32, skipped: &BTreeSet<String>
 
 /// The budget ends each call early, because only the choice of scenarios matters here.
 #[test]
+#[ignore = "slow"]
 fn simulate_skips_what_needs_sanlock_5() {
     let here = &folder("released-catalogue");
     let all = catalogue();
@@ -82,6 +83,7 @@ fn check_skips_the_worlds_of_other_profiles() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_needs_sanlock_5_is_skipped_with_sanlock() {
     let here = &folder("released-real");
     if !sanlock_is_installed() {
@@ -104,9 +106,13 @@ fn what_needs_sanlock_5_is_skipped_with_sanlock() {
     assert!(done.out.contains(&format!("\nSkipped {} scenarios that this sanlock cannot run", skipped.len())));
 }
 
-#[test]
-#[ignore = "takes minutes: cargo test --release --test released -- --ignored"]
-fn the_whole_catalogue_is_as_expected_under_sanlock_3_8_5() {
-    let new = named(&catalogue(), Scenario::needs_sanlock_5);
-    skips("simulate --profile sanlock_3_8_5", 0, &new, &folder("released-whole"));
+mod on_request {
+    use super::*;
+
+    #[test]
+    #[ignore = "takes minutes: cargo test --release --test released -- --ignored"]
+    fn the_whole_catalogue_is_as_expected_under_sanlock_3_8_5() {
+        let new = named(&catalogue(), Scenario::needs_sanlock_5);
+        skips("simulate --profile sanlock_3_8_5", 0, &new, &folder("released-whole"));
+    }
 }

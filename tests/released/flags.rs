@@ -25,6 +25,7 @@ fn default(help: &str, flag: &str) -> Option<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_call_still_works() {
     check_calls(false, &folder("released-flags"));
 }
@@ -106,6 +107,7 @@ fn every_command_flag_value_and_default_has_a_row() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn defaults_stay() {
     let folder = folder("released-defaults");
     let mut helps = BTreeMap::new();

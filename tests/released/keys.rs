@@ -139,33 +139,8 @@ fn released_keys(kind: &str) -> Found {
     keys.map(|(path, types)| (path.to_owned(), types.split(", ").map(str::to_owned).collect())).collect()
 }
 
-/// Adds today's keys and names to those of the earlier releases.
 #[test]
-#[ignore = "at a release: cargo test --test released -- --ignored record"]
-fn record_keys_and_names() {
-    assert!(sanlock_is_installed(), "some outputs need sanlock");
-    for (kind, now) in written_keys(&table("keys/outputs.tsv")) {
-        let mut keys = released_keys(&kind);
-        for (path, types) in now {
-            keys.entry(path).or_default().extend(types);
-        }
-        let lines = keys.into_iter().map(|(path, types)| format!("{path}\t{}\n", Vec::from_iter(types).join(", ")));
-        std::fs::write(kept().join(format!("keys/{kind}.keys")), lines.collect::<String>()).expect("it can be written");
-    }
-    let listed = serde_json::from_str::<Value>(&shared_call("list --json").0.out).expect("it is JSON");
-    let mut names = std::fs::read_to_string(kept().join("keys/names.tsv")).expect("it is there");
-    for (kind, items) in listed.as_object().expect("it is a table") {
-        for name in items.as_array().into_iter().flatten().filter_map(|item| item["name"].as_str()) {
-            let line = format!("{kind}\t{name}");
-            if !names.lines().any(|known| known == line) {
-                names += &(line + "\n");
-            }
-        }
-    }
-    std::fs::write(kept().join("keys/names.tsv"), names).expect("it can be written");
-}
-
-#[test]
+#[ignore = "slow"]
 fn every_key_is_written() {
     let outputs = outputs(false);
     assert!(outputs.len() > 30);
@@ -241,4 +216,35 @@ fn every_name_is_known() {
     });
     assert!(names.lines().count() > 400);
     assert!(broken.is_empty(), "{}", broken.join("\n"));
+}
+
+mod on_request {
+    use super::*;
+
+    /// Adds today's keys and names to those of the earlier releases.
+    #[test]
+    #[ignore = "at a release: cargo test --test released -- --ignored record_keys"]
+    fn record_keys_and_names() {
+        assert!(sanlock_is_installed(), "some outputs need sanlock");
+        for (kind, now) in written_keys(&table("keys/outputs.tsv")) {
+            let mut keys = released_keys(&kind);
+            for (path, types) in now {
+                keys.entry(path).or_default().extend(types);
+            }
+            let lines = keys.into_iter().map(|(path, types)| format!("{path}\t{}\n", Vec::from_iter(types).join(", ")));
+            std::fs::write(kept().join(format!("keys/{kind}.keys")), lines.collect::<String>())
+                .expect("it can be written");
+        }
+        let listed = serde_json::from_str::<Value>(&shared_call("list --json").0.out).expect("it is JSON");
+        let mut names = std::fs::read_to_string(kept().join("keys/names.tsv")).expect("it is there");
+        for (kind, items) in listed.as_object().expect("it is a table") {
+            for name in items.as_array().into_iter().flatten().filter_map(|item| item["name"].as_str()) {
+                let line = format!("{kind}\t{name}");
+                if !names.lines().any(|known| known == line) {
+                    names += &(line + "\n");
+                }
+            }
+        }
+        std::fs::write(kept().join("keys/names.tsv"), names).expect("it can be written");
+    }
 }

@@ -84,6 +84,7 @@ fn json(path: &Path) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stories_come_to_the_same() {
     let all = folder("released-stories");
     let broken = breaks(&Vec::from_iter(sample(STORIES, 6)), |index, (words, status, verdict)| {
@@ -142,6 +143,7 @@ fn traces_replay() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_trace_replays_with_sanlock() {
     if sanlock_is_installed() {
         let broken = open_trace(OF_REAL_DAEMON, &format!("--sanlock {SANLOCK}"), &folder("released-traces-real"));
@@ -150,6 +152,7 @@ fn a_trace_replays_with_sanlock() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_page_gives_its_trace_and_its_scenario() {
     let here = &folder("released-page");
     for name in ["few-hosts", "recipe-incus-healing"] {

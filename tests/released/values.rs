@@ -64,6 +64,7 @@ fn messages_have_the_same_ids() {
 /// The id of a name consists of its kind and the name, and `keys/names.tsv` holds the names. `list --json` lacks the
 /// settings of hosts, so each of them has a row here.
 #[test]
+#[ignore = "slow"]
 fn names_have_the_same_ids() {
     for row in sample(table("values/names.tsv"), 4) {
         let [ids, words] = &row[..] else { panic!("expected two columns, found {row:?}") };

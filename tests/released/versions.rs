@@ -52,6 +52,7 @@ fn distinct(ending: &str) -> Vec<&'static File> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_scenario_opens_and_has_no_ignored_demand() {
     let files = distinct(".toml");
     let broken = breaks(&files, |_, File { version, name, text }| {
@@ -91,26 +92,31 @@ fn every_trace_comes_to_its_verdict() {
     assert!(broken.is_empty(), "{} of {} traces:\n{}", broken.len(), files.len(), broken.join("\n"));
 }
 
-/// `corrected.tsv` lists the exceptions: a property that has become stricter, or a run that has changed with the
-/// manager. The long searches are left out.
-#[test]
-#[ignore = "a gate for each release: cargo test --release --test released -- --ignored"]
-fn every_scenario_comes_to_its_verdict() {
-    for version in VERSIONS {
-        let all = folder(&format!("gate-{version}"));
-        let own = FILES.iter().filter(|file| file.version == version && file.name.ends_with(".toml"));
-        for file in own.filter(|file| !file.text.contains("\nlong = true")) {
-            let path = all.join(&file.name);
-            std::fs::create_dir_all(path.parent().expect("it is in a folder")).expect("it can be made");
-            std::fs::write(path, &file.text).expect("it can be written");
+mod on_request {
+    use super::*;
+
+    /// `corrected.tsv` lists the exceptions: a property that has become stricter, or a run that has changed with the
+    /// manager. The long searches are left out.
+    #[test]
+    #[ignore = "a gate for each release: cargo test --release --test released -- --ignored"]
+    fn every_scenario_comes_to_its_verdict() {
+        for version in VERSIONS {
+            let all = folder(&format!("gate-{version}"));
+            let own = FILES.iter().filter(|file| file.version == version && file.name.ends_with(".toml"));
+            for file in own.filter(|file| !file.text.contains("\nlong = true")) {
+                let path = all.join(&file.name);
+                std::fs::create_dir_all(path.parent().expect("it is in a folder")).expect("it can be made");
+                std::fs::write(path, &file.text).expect("it can be written");
+            }
+            call("gate scenarios/catalog --json gate.json", &all);
+            let json = std::fs::read(all.join("gate.json")).expect("it was written");
+            let json = serde_json::from_slice::<serde_json::Value>(&json).expect("it is JSON");
+            let wrong = json["results"].as_array().expect("a list").iter().filter(|it| it["standing"] != "expected");
+            let name =
+                |it: &serde_json::Value| ["scenario", "profile"].map(|key| it[key].as_str().expect("a text")).join(" ");
+            let known =
+                table("corrected.tsv").into_iter().filter(|row| row[0] == version).map(|row| row[1..3].join(" "));
+            assert_eq!(wrong.map(name).collect::<BTreeSet<_>>(), known.collect(), "{version}");
         }
-        call("gate scenarios/catalog --json gate.json", &all);
-        let json = std::fs::read(all.join("gate.json")).expect("it was written");
-        let json = serde_json::from_slice::<serde_json::Value>(&json).expect("it is JSON");
-        let wrong = json["results"].as_array().expect("a list").iter().filter(|it| it["standing"] != "expected");
-        let name =
-            |it: &serde_json::Value| ["scenario", "profile"].map(|key| it[key].as_str().expect("a text")).join(" ");
-        let known = table("corrected.tsv").into_iter().filter(|row| row[0] == version).map(|row| row[1..3].join(" "));
-        assert_eq!(wrong.map(name).collect::<BTreeSet<_>>(), known.collect(), "{version}");
     }
 }

@@ -85,6 +85,7 @@ fn codes_and_signals_are_known_by_number_and_name_and_answered_in_the_first_line
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_wider_than_a_terminal() {
     let all = include_str!("data/lines.txt");
     let each = all.lines().filter(|line| !line.starts_with(['#', '[']));
@@ -159,6 +160,7 @@ fn questions_that_people_ask_have_an_answer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_is_not_known_is_said_to_be_unknown() {
     for (asked, near) in [
         ("-299", Some("-288 SANLK_CAW_ILLEGAL")),

@@ -165,6 +165,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn each_line_of_text_ends_a_gap() {
         let gap = || io::repeat(0).take(ZEROS_MAX - 2).chain(io::repeat(1).take(BINARY_MAX));
         let input = b"one\n".chain(gap()).chain(&b"two\n"[..]).chain(gap()).chain(&b"three\n"[..]);

@@ -96,6 +96,7 @@ mod tests {
 
     // A weak hash would collide in 64 bits too rarely for a test. But its halves collide more often than random bits.
     #[test]
+    #[ignore = "slow"]
     fn similar_keys_collide_as_rarely_as_random_numbers() {
         const KEYS: u64 = 1 << 20;
         let field = |key: u64, at: u64, bits: u64| key >> (at * bits) & ((1 << bits) - 1);

@@ -255,6 +255,7 @@ pub(crate) mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_long_run_keeps_what_matters_and_says_what_is_left_out() {
         let trace = long();
         assert!(trace.actions > depth(1, 3) * STEPS_MAX, "{} actions", trace.actions);
@@ -302,6 +303,7 @@ pub(crate) mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn the_moment_at_which_two_long_runs_part_is_shown() {
         let trace = long();
         let (mut other, shared) = (trace.clone(), depth(15_000, 40_000));

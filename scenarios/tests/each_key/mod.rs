@@ -187,12 +187,14 @@ fn by_fit(files: &mut [File], key: &Key) -> Vec<usize> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn in_a_simulation_each_key_has_an_effect_or_is_named() {
     let wrong = wrong_rows(None, &catalogue());
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
 #[test]
+#[ignore = "slow"]
 fn in_each_world_each_key_has_an_effect_or_is_named() {
     let row = keys().into_iter().find(|key| key.key == "world").expect("it is a key").row;
     let Kind::Word(kinds) = row.kind else { panic!("expected words, found {row:?}") };

@@ -162,6 +162,7 @@ fn the_state_at_a_moment_has_the_blocks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_advice_for_a_lost_lockspace_blames_no_administrator() {
     let text = "[faults]\nwrites-fail = { every = '3min' }\nreads-fail = { every = '3min' }";
     let folder = folder("accounts-lost-lockspace");
@@ -174,6 +175,7 @@ fn the_advice_for_a_lost_lockspace_blames_no_administrator() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_advice_for_unequal_io_timeouts_begins_with_them() {
     let line = "simulate ROOT/tests/data/accepted/half-changed.toml --seed 5";
     assert_has(&run(&folder("accounts-half-changed"), line, 1), &["What to do. Give all hosts the same io_timeout"]);

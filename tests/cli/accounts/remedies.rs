@@ -20,6 +20,7 @@ fn outage(hosts: &str, event: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_remedy_has_an_io_timeout_that_is_too_long_for_the_watchdog() {
     for event in ["do = 'slow-io', latency = '22s..24s', lasts = '200s'", "do = 'cut', lasts = '90s'"] {
         for (watchdog, is_safe) in [(30, false), (60, true)] {
@@ -62,6 +63,7 @@ fn tune_warns_of_different_watchdogs_before_and_during_a_change() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_budget_that_ends_with_the_witness_decides_only_for_the_catalogue() {
     let folder = folder("remedies-budget");
     // With so many hosts, the witness takes far longer than the budget.
@@ -114,6 +116,7 @@ fn a_stray_write_before_a_clean_grant_is_not_blamed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_short_cut_beside_a_power_loss_strands_no_vm() {
     for (seconds, is_stranded) in [(2, false), (30, false), (300, true)] {
         let file = format!(
@@ -127,6 +130,7 @@ fn a_short_cut_beside_a_power_loss_strands_no_vm() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_downtime_after_a_death_is_explained_by_the_wait_for_the_lease() {
     let folder = folder("remedies-recipe");
     run(&folder, "scenario new host-dies -o my.toml", 0);
@@ -149,6 +153,7 @@ fn confirmed_advice(file: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_advised_settings_turn_the_gate_green() {
     for (name, parts) in [
         ("no-lease", ["The VM has no lease", "sanlock then kills the VM", "--set lease=true"]),
@@ -178,6 +183,7 @@ fn without_a_cure_the_advice_names_what_was_tried() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lease_is_advised_only_with_a_wait_that_ends_in_time() {
     let folder = folder("advice-lease-and-wait");
     for (storage, wait) in
@@ -193,6 +199,7 @@ fn a_lease_is_advised_only_with_a_wait_that_ends_in_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lease_on_sanlock_5_1_is_advised_with_the_wait_after_a_join() {
     let folder = folder("advice-lease-and-join");
     for (profile, has_bug) in [("sanlock_5_1", true), ("sanlock_3_8_5", false)] {
@@ -216,6 +223,7 @@ fn slow_failover(name: &str, settings: &str, events: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_advice_names_the_wait_of_each_storage_and_the_bug_of_each_release() {
     let settings =
         "storage = [{ no_path_retry = 'queue' }, { name = 'nas', kind = 'nfs', hard = true, io = 'threads' }]
@@ -228,6 +236,7 @@ fn the_advice_names_the_wait_of_each_storage_and_the_bug_of_each_release() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_faster_failover_is_not_bought_with_new_harm() {
     let settings = "storage = [{ kind = 'nfs', hard = true, io = 'threads' }]\nvm = [{ lease = 'R1' }]
         expect.max_downtime = '140s'";
@@ -247,6 +256,7 @@ fn a_faster_failover_is_not_bought_with_new_harm() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_scenario_still_gets_a_shorter_io_timeout() {
     let file =
         "run = { profile = 'sanlock_3_8_5', duration = '24h' }\ncluster = { io_timeout = 20, no_path_retry = 30 }
@@ -256,6 +266,7 @@ fn a_long_scenario_still_gets_a_shorter_io_timeout() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_scenario_gets_no_io_timeout_that_kills_in_other_seeds() {
     // With io_timeout 10, the VM survives this outage in seeds 0 to 3, and is killed in seeds 4 and 5.
     let file = "run = { profile = 'sanlock_3_8_5', duration = '4h' }\ncluster = { io_timeout = 20, no_path_retry = 30 }
@@ -266,6 +277,7 @@ fn a_long_scenario_gets_no_io_timeout_that_kills_in_other_seeds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_shorter_io_timeout_is_not_advised_if_it_kills_although_the_file_allows_that() {
     let fault = |verb, host, lasts| format!("{{ at = '1min', host = '{host}', do = '{verb}', lasts = '{lasts}s' }}, ");
     let advice = |cluster, limit, events: &str| {

@@ -47,6 +47,7 @@ fn word_for(fault: &Action) -> &'static str {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_fault_that_a_shrunk_violation_needs_is_a_step() {
     let is_fault = |line: &Line| matches!(line, Line::Choice { action, .. } if action.is_fault());
     let (scenarios, wanted) = (sample(catalogue(), 5).collect::<Vec<_>>(), depth(10, 100));
@@ -87,6 +88,7 @@ fn each_fault_that_a_shrunk_violation_needs_is_a_step() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_step_up_to_the_violation_is_in_the_summary() {
     for run in witnesses(&sample(catalogue(), 20).collect::<Vec<_>>(), 3) {
         let (case, account) = (run.case(), Account::of_run(&run, &|| true).expect("it has its lines"));
@@ -178,6 +180,7 @@ fn a_downtime_has_the_hang_the_kill_and_advice() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_terminal_names_only_the_tested_cause_of_a_rare_kill() {
     let text = unwrapped(&stdout(&leaselab("simulate ROOT/tests/data/new-user/filer.toml --seed 86")));
     assert_in_order(&text, &["Why it happened. The NFS timeout", "--set fails_after=135s"]);
@@ -186,6 +189,7 @@ fn the_terminal_names_only_the_tested_cause_of_a_rare_kill() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_flaw_that_the_ballot_does_not_show_is_not_its_cause() {
     let line = "simulate slow-writes-in-the-ballot --profile sanlock_3_8_5 --seed 177 --verbose";
     let answer = unwrapped(&stdout(&leaselab(line)));

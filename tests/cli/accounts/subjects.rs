@@ -87,6 +87,7 @@ fn a_red_gate_begins_with_what_was_not_tested() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_red_gate_begins_with_the_harm_that_the_file_does_not_accept() {
     let here = &folder("stories-accepted");
     let headline = red_headline(here, "ROOT/tests/data/untested/accepted-and-forbidden.toml");
@@ -119,6 +120,7 @@ fn last_steps(name: &str, more: &str, seeds: u64) -> (String, Vec<(String, Strin
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_last_steps_are_those_of_the_lease_that_the_violation_names() {
     let stalls = r#"
         [faults.stall-task]
@@ -145,6 +147,7 @@ fn the_last_steps_before_a_needless_reset_are_those_of_the_lockspaces() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_regression_test_says_which_run_it_tells() {
     if !sanlock_is_installed() {
         return;

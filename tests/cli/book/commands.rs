@@ -229,6 +229,7 @@ fn follow(page: &Page) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_commands_of_the_book_work() {
     let is_renewed = |page: &Page| is_renewal() && (page.text.contains("```console") || page.text.contains(" steps"));
     let is_followed = |page: &&Page| is_deep() || is_renewed(page) || QUICK_PAGES.contains(&&*page.name);

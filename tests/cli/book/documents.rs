@@ -38,6 +38,7 @@ fn for_this_build(part: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_generated_parts_are_up_to_date() {
     let renews = cfg!(feature = "mutants") && std::env::var_os("UPDATE_EXPECT").is_some();
     for (name, parts) in GENERATED {
@@ -50,7 +51,7 @@ fn the_generated_parts_are_up_to_date() {
                 std::fs::write(&file, [before, &generated, after].concat()).expect("it can be written");
                 continue;
             }
-            let again = "UPDATE_EXPECT=1 cargo test --features mutants generated_parts";
+            let again = "UPDATE_EXPECT=1 cargo test --features mutants -- --include-ignored generated_parts";
             assert!(for_this_build(kept) == for_this_build(&generated), "docs/{name}: {part} is stale; renew: {again}");
         }
     }

@@ -82,11 +82,15 @@ fn leaselab(folder: &Path, arguments: &str) -> String {
     String::from_utf8(output.stdout).expect("it writes UTF-8")
 }
 
-/// Runs what takes minutes in a debug build.
-#[test]
-#[ignore = "cargo test --release --test cli -- --ignored tutorial"]
-fn the_tutorial_works() {
-    tables::check_fault_model();
-    tables::check_weak_points();
-    tables::check_machines();
+mod on_request {
+    use super::*;
+
+    /// Runs what takes minutes in a debug build.
+    #[test]
+    #[ignore = "cargo test --release --test cli -- --ignored tutorial"]
+    fn the_tutorial_works() {
+        tables::check_fault_model();
+        tables::check_weak_points();
+        tables::check_machines();
+    }
 }

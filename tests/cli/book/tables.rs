@@ -20,6 +20,7 @@ fn simulate(page: &Page, name: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_finding_shows_its_violation_and_its_conditions() {
     for finding in sample(findings::ALL, 10) {
         let (name, property) = (finding.scenario, finding.property);

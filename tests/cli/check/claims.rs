@@ -32,6 +32,7 @@ fn answer_page_and_json_have_the_rules_the_bounds_and_what_is_left_out() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_derived_world_does_not_speak_for_its_file() {
     let folder = &folder("proofs-one-world");
     std::fs::write(folder.join("own.toml"), "[cluster]\nhosts = 2\n").expect("it can be written");

@@ -24,6 +24,7 @@ fn find_two_owners(folder: &Path, arguments: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stateright_finds_two_owners_without_each_guard_of_the_contender() {
     let folder = &folder("contender-guards");
     for (world, behaviour) in [

@@ -52,6 +52,7 @@ fn with_case(name: &str) -> PathBuf {
 const CAW: &str = "run.profile = 'sanlock_5_1'\ncluster.hosts = 2\nlockspace = [{ leases = 'caw' }]\n";
 
 #[test]
+#[ignore = "slow"]
 fn stateright_finds_the_own_split_brain_of_each_scenario_that_a_world_can_express() {
     let quick = [
         "newcomer-no-fault",
@@ -80,6 +81,7 @@ fn stateright_finds_the_own_split_brain_of_each_scenario_that_a_world_can_expres
 }
 
 #[test]
+#[ignore = "slow"]
 fn another_split_brain_is_never_as_expected() {
     let checked = Checked::of(&folder("verdicts-other"), "num-hosts-lowered --profile sanlock_3_8_5 --property I-EX");
     assert_eq!((checked.status, checked.deciding()["cause"].as_str()), (3, Some("other")));
@@ -115,6 +117,7 @@ fn a_takeover_is_told_in_seconds_and_not_in_ticks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_counterexample_beyond_the_file_is_a_warning_with_its_command() {
     let mut cases =
         vec![("no-fault", "", "slower I/O"), ("never-restarted", " --property I-EX", "a restart of sanlock")];
@@ -131,6 +134,7 @@ fn a_counterexample_beyond_the_file_is_a_warning_with_its_command() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_duration_of_a_fault_decides() {
     for (lasts, status) in [(15, 0), (65, 1)] {
         let text = format!("{CAW}event = [{{ at = '60s', host = 'A', do = 'cut', lasts = '{lasts}s' }}]");
@@ -139,6 +143,7 @@ fn the_duration_of_a_fault_decides() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_forbidden_fault_is_left_out_and_the_race_without_faults_is_named() {
     let checked = Checked::of(&with_case("limit-of-zero"), "my.toml");
     assert_eq!((checked.status, checked.deciding()["property"].as_str()), (1, Some("I-AGREE")));
@@ -146,6 +151,7 @@ fn a_forbidden_fault_is_left_out_and_the_race_without_faults_is_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fault_that_no_world_has_is_in_the_headline_and_the_json() {
     let mut cases = vec![("hang-up", "hang-up")];
     cases.extend(is_wide().then_some(("stale-reads", "stale-read")));
@@ -180,6 +186,7 @@ fn a_lease_with_its_own_sector_is_refused_in_a_world_with_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_counterexample_is_presented_as_model_checking() {
     let folder = folder("verdicts-page");
     let text = run(&folder, "check ROOT/examples/three-faults.toml --set io_timeout=12 --report my.html", 0);
@@ -238,6 +245,7 @@ fn a_setting_that_no_world_has_is_not_searched() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_split_brain_that_only_the_test_of_recovery_causes_qualifies_the_verdict() {
     let folder = folder("derived-healing");
     let text = "cluster.hosts = 2\nlockspace = [{ leases = 'caw' }]\nfaults.power-loss = { every = '200s' }\n";
@@ -261,6 +269,7 @@ fn only_fencing_by_an_honest_device_is_searched_as_a_power_loss() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_end_of_the_pool_manager_can_interrupt_its_task() {
     let scenario = scenarios::Scenario::named("pool-crash-in-add").unwrap();
     let (text, _) = scenario.text.split_once("[expect]").unwrap();

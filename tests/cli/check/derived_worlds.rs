@@ -15,6 +15,7 @@ fn desk(name: &str, text: &str) -> PathBuf {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_file_of_the_readme_has_two_owners_by_a_torn_write_within_the_fault_model() {
     let folder = desk("readme", &read(&root().join("examples/three-faults.toml")));
     let text = run(&folder, "check all/my.toml --trace my.trace", 0);
@@ -41,6 +42,7 @@ fn the_file_of_the_readme_has_two_owners_by_a_torn_write_within_the_fault_model(
 }
 
 #[test]
+#[ignore = "slow"]
 fn lines_that_no_world_uses_are_named() {
     let text = "cluster = { hosts = 2, io_timeout = '10..20' }\nrun.profile = 'sanlock_3_8_5'\nfaults = { torn = {}, hang-up = {} }\n\
                 resource = [{}, {}]\nevent = [{ at = '9s', host = 'A', do = 'kill-wdmd' }]\n";
@@ -59,6 +61,7 @@ fn lines_that_no_world_uses_are_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_path_with_slower_io_than_the_file_says_so() {
     let file = "run.profile = 'sanlock_3_8_5'\ndisk.sector = 4096\nfaults.torn.lasts = '1s'";
     assert_has(
@@ -68,6 +71,7 @@ fn a_path_with_slower_io_than_the_file_says_so() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_takeover_has_the_timeouts_of_the_file_in_any_order_of_hosts() {
     for (hosts, world) in [
         ("{}, { watchdog = 20 }", "B takes over from A"),
@@ -85,6 +89,7 @@ fn a_takeover_has_the_timeouts_of_the_file_in_any_order_of_hosts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_expectation_hides_no_cut_search_no_other_violation_and_not_its_own_absence() {
     let file = "disk.sector = 4096\nfaults = { torn = {}, power-loss = {} }\nrun.profile = 'sanlock_3_8_5'\nexpect.sanlock_3_8_5.I-AGREE = 0";
     let text = run(&desk("cut", file), "check all/my.toml --max-memory 5M", 3);
@@ -100,6 +105,7 @@ fn an_expectation_hides_no_cut_search_no_other_violation_and_not_its_own_absence
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fault_for_one_profile_is_in_the_worlds_of_that_profile() {
     for (only, status) in [("hardened", 1), ("sanlock_3_8_5", 0)] {
         let file = format!(
@@ -110,6 +116,7 @@ fn a_fault_for_one_profile_is_in_the_worlds_of_that_profile() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_gate_and_a_folder_derive_worlds_only_on_request() {
     let file = "cluster.hosts = 2\nrun = { profile = 'sanlock_3_8_5', duration = '60s' }\nworkload.style = 'failover'";
     let folder = desk("request", file);
@@ -125,6 +132,7 @@ fn a_gate_and_a_folder_derive_worlds_only_on_request() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_command_that_repeats_a_derived_world_has_the_settings() {
     let file = "cluster.hosts = 2\nrun = { profile = 'sanlock_3_8_5', duration = '60s' }\nworkload.style = 'failover'";
     let (folder, again) = (desk("set", file), "check all/my.toml --set io_timeout=5 --profile sanlock_3_8_5");
@@ -137,6 +145,7 @@ fn the_command_that_repeats_a_derived_world_has_the_settings() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_without_worlds_is_named_by_the_gate_and_by_the_library() {
     let folder = desk("one-host", "cluster.hosts = 1\nrun.duration = '60s'");
     let warning = "my (hardened) was not model-checked: no two hosts";
@@ -164,6 +173,7 @@ fn a_search_that_may_have_missed_two_owners_says_so() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_world_has_the_faults_of_its_file_or_names_the_difference() {
     let check = |faults: &str| {
         let file = format!("run.profile = 'sanlock_3_8_5'\ncluster.hosts = 2\n{faults}");
@@ -182,6 +192,7 @@ fn a_world_has_the_faults_of_its_file_or_names_the_difference() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_scenario_with_two_hosts_has_valid_worlds() {
     let drawn = (0..width(10, depth(60, 600)))
         .flat_map(|seed| ["generated", "generated5"].map(|series| format!("{series}-{seed}")));
@@ -204,6 +215,7 @@ fn each_scenario_with_two_hosts_has_valid_worlds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_word_paxos_leads_to_its_worlds() {
     let folder = folder("derived-paxos");
     assert_has(&run(&folder, "list paxos", 0), &["check-paxos-2"]);

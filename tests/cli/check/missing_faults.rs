@@ -37,6 +37,7 @@ fn search(here: &Path, world: &str, options: &str) -> (Value, String, Option<i32
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fault_is_named_if_and_only_if_it_never_happens() {
     let fences = "lock_args = \"persist,notimeout,nowatchdog\"";
     let all_of_lvm = "fault_kinds = [\"io-error\", \"power-loss\", \"cut\", \"kill-lvmlockd\", \"start-group\"]";

@@ -16,6 +16,7 @@ fn prove(name: &str, text: &str, options: &str) -> (Checked, Value) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_pass_states_its_hosts_faults_and_assumptions() {
     let hosts = "host = [{ label = 'A', id = 2000 }, { label = 'B', id = 7 }]";
     let (checked, proof) = prove("ids", hosts, "");
@@ -29,6 +30,7 @@ fn a_pass_states_its_hosts_faults_and_assumptions() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bug_that_the_search_misses_leaves_the_verdict_undecided() {
     let (checked, proof) = prove("winner", WORLD, " --without winner");
     assert_eq!((checked.status, &proof["result"]), (3, &json!("not_proved")));
@@ -38,6 +40,7 @@ fn a_bug_that_the_search_misses_leaves_the_verdict_undecided() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_mixed_cluster_stays_red_and_is_called_mixed() {
     let text = include_str!("../../data/check/mixed-cluster.toml");
     let junit = folder("prove-mixed-junit").join("out.xml");
@@ -54,6 +57,7 @@ fn a_mixed_cluster_stays_red_and_is_called_mixed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_limit_ends_the_proof_undecided() {
     let (checked, proof) = prove("memory", WORLD, " --max-memory 8M");
     assert_eq!((checked.status, &proof["reason"]), (3, &json!("8 MiB of memory were used up")));
@@ -85,6 +89,7 @@ fn whatever_the_proof_does_not_know_is_not_tried() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_library_is_green_only_if_the_abstract_search_passes() {
     let check = leaselab::ModelCheck::new(format!("{WORLD}behaviours.without = ['winner']"));
     check.run().unwrap().assert_green();
@@ -97,23 +102,6 @@ fn the_library_is_green_only_if_the_abstract_search_passes() {
         assert!(
             report.is_green() && report.warnings().iter().any(|it| it.contains("no live host is considered dead")),
             "{report}"
-        );
-    }
-}
-
-#[test]
-#[ignore = "takes minutes; .ci/run --long runs it"]
-fn the_file_of_readme_passes_only_under_hardened() {
-    let text = std::fs::read_to_string(root().join("examples/three-faults.toml")).unwrap();
-    for (profile, result) in
-        [("hardened", "no_violation"), ("sanlock_3_8_5", "not_proved"), ("sanlock_5_1", "not_proved")]
-    {
-        let (checked, proof) = prove("readme", &text, &format!(" --profile {profile}"));
-        assert_eq!(
-            (checked.status == 0, &proof["result"]),
-            (result == "no_violation", &json!(result)),
-            "{}",
-            checked.text
         );
     }
 }
@@ -163,6 +151,27 @@ mod mutants {
                 println!("stateright rejects {}", mutant.name());
                 assert_fails_an_obligation(mutant.name());
             }
+        }
+    }
+}
+
+mod on_request {
+    use super::*;
+
+    #[test]
+    #[ignore = "takes minutes; .ci/run --long runs it"]
+    fn the_file_of_readme_passes_only_under_hardened() {
+        let text = std::fs::read_to_string(root().join("examples/three-faults.toml")).unwrap();
+        for (profile, result) in
+            [("hardened", "no_violation"), ("sanlock_3_8_5", "not_proved"), ("sanlock_5_1", "not_proved")]
+        {
+            let (checked, proof) = prove("readme", &text, &format!(" --profile {profile}"));
+            assert_eq!(
+                (checked.status == 0, &proof["result"]),
+                (result == "no_violation", &json!(result)),
+                "{}",
+                checked.text
+            );
         }
     }
 }

@@ -69,6 +69,7 @@ fn what_it_did_not_see_to_its_end_is_undecided() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_story_is_climbed_by_its_seeds() {
     let folder = folder("causes-seeds");
     let report = folder.join("report.md");

@@ -33,6 +33,7 @@ fn the_way_to_the_nearest_stuck_state_is_shown_with_its_reason() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_stuck_state_of_the_other_worlds_has_its_reason() {
     let here = &folder("stuck-catalogue");
     let cases: [(&str, &[(&str, u64)]); 5] = [

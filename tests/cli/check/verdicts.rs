@@ -158,6 +158,7 @@ fn the_faults_of_the_smallest_torn_world_happen_under_both_checkers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_world_of_torn_or_late_writes_fails_without_its_guard() {
     let folder = folder("check-guards");
     let trace = folder.join("found.trace");
@@ -234,6 +235,7 @@ fn a_violation_of_a_world_with_time_is_an_ordinary_trace() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_virtual_machine_needs_both_behaviours_of_libvirt() {
     let folder = folder("check-machine");
     let file = folder.join("found.trace");

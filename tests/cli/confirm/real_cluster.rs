@@ -1,5 +1,5 @@
 //! Tests `confirm --cluster`, and holds the simulator, the procedures and the findings to the recorded runs of
-//! emulated hosts in `real/cluster/records`. Only the ignored tests start guests.
+//! emulated hosts in `real/cluster/records`. Only the test `on_request`s start guests.
 
 use crate::support::{
     LEASELAB, assert_misuse, command, folder, is_deep, is_wide, json, leaselab, leaselab_in, printed, read, root,
@@ -52,6 +52,7 @@ fn trial_of(record: &Record) -> Trial {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_simulator_agrees_with_each_record() {
     let check = |(file, record): (PathBuf, Record)| {
         let (trial, file) = (trial_of(&record), file.display());
@@ -235,6 +236,7 @@ fn in_an_outage_of_100_s_the_defaults_lose_the_leases_and_the_advice_of_tune_kee
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_cluster_accepts_the_files_that_leaselab_writes() {
     let (here, releases) = (folder("cluster-files"), record_named("debian-12/new-lvm").releases);
     for (command, has_vms) in [
@@ -307,32 +309,36 @@ fn guests_of(folder: &Path) -> usize {
     lines.map(|line| String::from_utf8_lossy(&line).into_owned()).filter(is_guest).count()
 }
 
-#[test]
-#[ignore = "needs QEMU, an idle computer and ten minutes"]
-fn emulated_hosts_repeat_two_records_and_end_with_the_command() {
-    let folder = folder("cluster-runs");
-    for (name, suite, harm) in
-        [("lvm-reset-of-the-services", "debian-12", "vg0/db"), ("caw-daemon-crash", "unstable", "LS:R1")]
-    {
-        let output = leaselab_in(&folder, &format!("confirm {name} --cluster --suite {suite}"));
-        assert_eq!(output.status.code(), Some(0), "{}", printed(&output));
-        assert!(stdout(&output).contains(&format!("two hosts wrote to {harm}")), "{}", printed(&output));
-    }
-    for signal in ["-INT", "-KILL"] {
-        let outputs = folder.join(format!("signal{signal}"));
-        let mut leaselab = command(LEASELAB, "confirm lvm-reset-of-the-services --cluster --outputs");
-        let leaselab = leaselab.arg(&outputs).stdout(Stdio::piped()).spawn().expect("it starts");
-        let becomes = |guests| {
-            let is_so = |_| {
-                std::thread::sleep(std::time::Duration::from_millis(100));
-                guests_of(&outputs) == guests
+mod on_request {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs QEMU, an idle computer and ten minutes"]
+    fn emulated_hosts_repeat_two_records_and_end_with_the_command() {
+        let folder = folder("cluster-runs");
+        for (name, suite, harm) in
+            [("lvm-reset-of-the-services", "debian-12", "vg0/db"), ("caw-daemon-crash", "unstable", "LS:R1")]
+        {
+            let output = leaselab_in(&folder, &format!("confirm {name} --cluster --suite {suite}"));
+            assert_eq!(output.status.code(), Some(0), "{}", printed(&output));
+            assert!(stdout(&output).contains(&format!("two hosts wrote to {harm}")), "{}", printed(&output));
+        }
+        for signal in ["-INT", "-KILL"] {
+            let outputs = folder.join(format!("signal{signal}"));
+            let mut leaselab = command(LEASELAB, "confirm lvm-reset-of-the-services --cluster --outputs");
+            let leaselab = leaselab.arg(&outputs).stdout(Stdio::piped()).spawn().expect("it starts");
+            let becomes = |guests| {
+                let is_so = |_| {
+                    std::thread::sleep(std::time::Duration::from_millis(100));
+                    guests_of(&outputs) == guests
+                };
+                (0..3000).any(is_so)
             };
-            (0..3000).any(is_so)
-        };
-        assert!(becomes(3));
-        crate::support::send_signal(signal, leaselab.id());
-        let output = leaselab.wait_with_output().expect("it ends");
-        assert!(signal == "-KILL" || output.status.code() == Some(3) && stdout(&output).starts_with("Undecided"));
-        assert!(becomes(0));
+            assert!(becomes(3));
+            crate::support::send_signal(signal, leaselab.id());
+            let output = leaselab.wait_with_output().expect("it ends");
+            assert!(signal == "-KILL" || output.status.code() == Some(3) && stdout(&output).starts_with("Undecided"));
+            assert!(becomes(0));
+        }
     }
 }

@@ -57,22 +57,27 @@ fn the_hosts_have_run_the_commands_of_each_report_and_printed_its_output() {
     }
 }
 
-#[test]
-#[ignore = "needs QEMU, an idle computer, and the variables REPORT and SUITE"]
-#[expect(clippy::disallowed_methods, reason = "a test has no arguments")]
-fn record_a_report() {
-    let variable = |name| std::env::var(name).expect(name);
-    let (report, suite) = (variable("REPORT"), variable("SUITE"));
-    let suite = Suite::ALL.into_iter().find(|known| known.name() == suite).expect("SUITE names a suite");
-    let (watch, outputs) = (Watch::new(&|_| {}, &|| true), folder(&format!("report-{report}")));
-    let cache = PathBuf::from(variable("HOME")).join(".cache/leaselab/cluster");
-    let image = Image::open(suite, None, &cache, watch).expect("there are guests");
-    let session = Session::run(steps_of(&page_of(&report)), &image, &outputs, watch).expect("the session ends");
+mod on_request {
+    use super::*;
 
-    let record = record_of(&report);
-    fs::write(&record, serde_json::to_string_pretty(&session).expect("it is data") + "\n").expect("it can be written");
-    let mut tar = Command::new("tar");
-    tar.args(["--create", "--xz", "--sort=name", "--owner=0", "--group=0", "--exclude=*.console", "--file"]);
-    let status = tar.arg(record.with_extension("tar.xz")).arg("--directory").arg(&outputs).arg(".").status();
-    assert!(status.expect("tar starts").success());
+    #[test]
+    #[ignore = "needs QEMU, an idle computer, and the variables REPORT and SUITE"]
+    #[expect(clippy::disallowed_methods, reason = "a test has no arguments")]
+    fn record_a_report() {
+        let variable = |name| std::env::var(name).expect(name);
+        let (report, suite) = (variable("REPORT"), variable("SUITE"));
+        let suite = Suite::ALL.into_iter().find(|known| known.name() == suite).expect("SUITE names a suite");
+        let (watch, outputs) = (Watch::new(&|_| {}, &|| true), folder(&format!("report-{report}")));
+        let cache = PathBuf::from(variable("HOME")).join(".cache/leaselab/cluster");
+        let image = Image::open(suite, None, &cache, watch).expect("there are guests");
+        let session = Session::run(steps_of(&page_of(&report)), &image, &outputs, watch).expect("the session ends");
+
+        let record = record_of(&report);
+        fs::write(&record, serde_json::to_string_pretty(&session).expect("it is data") + "\n")
+            .expect("it can be written");
+        let mut tar = Command::new("tar");
+        tar.args(["--create", "--xz", "--sort=name", "--owner=0", "--group=0", "--exclude=*.console", "--file"]);
+        let status = tar.arg(record.with_extension("tar.xz")).arg("--directory").arg(&outputs).arg(".").status();
+        assert!(status.expect("tar starts").success());
+    }
 }

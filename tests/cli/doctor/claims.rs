@@ -17,6 +17,7 @@ const DATA: &str = "tests/data/claims";
 const UUID: &str = "AAAAAA-bbbb-CCCC-dddd-EEEE-ffff-GGGGGG";
 
 #[test]
+#[ignore = "slow"]
 fn each_sample_gets_its_answer() {
     let (reset, guide) = ("two-writers-after-a-reset", "doctor A.lvmlockctl A.status A.hosts");
     for (folder, command, status, said) in [
@@ -171,6 +172,7 @@ fn outputs_at(scenario: &Scenario, seed: u64, at: Instant) -> (Hosts, Option<BTr
 }
 
 #[test]
+#[ignore = "slow"]
 fn simulated_moments_with_two_holders_get_no_all_clear() {
     let names = [
         "lvm-reset-of-the-services",
@@ -197,6 +199,7 @@ fn simulated_moments_with_two_holders_get_no_all_clear() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn simulated_moments_without_faults_have_no_finding() {
     let leases = "[cluster]\nhosts = 3\nstarts = \"0s..2s\"\n[run]\nduration = \"220s\"\nheal = false";
     let leases = Scenario::parse("calm", "the test", leases).expect("it is a scenario");

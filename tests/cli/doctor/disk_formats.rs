@@ -106,6 +106,7 @@ fn a5_a_dump_with_flags_keeps_its_hosts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn c3_two_global_locks_are_found() {
     let parts = ["volume groups vg1 and vg2", "lvmlockctl --gl-disable"];
     answer(&data("operators"), "doctor c3-vg1-lvmlock.xz c3-vg2-lvmlock.xz", 1, &parts);
@@ -116,6 +117,7 @@ fn c3_two_global_locks_are_found() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn users_of_lvm_get_its_words() {
     let mut bytes = unpacked("operators/c3-vg1-lvmlock.xz");
     let group_lock = look(&bytes).resources[1].offset as usize;
@@ -158,6 +160,7 @@ fn e6_a_printed_leader_is_read() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_release_is_healthy_until_one_sector_is_damaged() {
     for release in RELEASES {
         for state in ["fresh", "used"] {

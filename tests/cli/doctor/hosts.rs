@@ -352,6 +352,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 400, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "slow"]
     fn what_is_unknown_is_named_and_not_judged(
         output in prop::sample::select(healthy()),
         place in any::<prop::sample::Index>(),

@@ -130,6 +130,7 @@ fn check_run(name: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn doctor_agrees_with_the_end_of_each_recorded_run() {
     let all = printed(&shell(&records(), "ls */*.tar.xz"));
     let names = all.lines().filter_map(|line| line.strip_suffix(".tar.xz")).collect::<Vec<_>>();

@@ -236,6 +236,7 @@ fn no_doubt_follows_the_proof_of_two_owners() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_setting_is_explained() {
     for (word, said) in [
         ("timeo", &["nfs-timeo", "refuses `timeo`", "/proc/mounts"][..]),

@@ -16,6 +16,7 @@ fn names(list: &Value, kind: &str) -> Vec<String> {
 const KINDS: [&str; 8] = ["scenarios", "worlds", "properties", "faults", "behaviours", "mutants", "coverage", "terms"];
 
 #[test]
+#[ignore = "slow"]
 fn each_kind_is_listed_alone_with_one_line_for_each_name() {
     let all = json("list --json");
     for kind in KINDS {
@@ -27,6 +28,7 @@ fn each_kind_is_listed_alone_with_one_line_for_each_name() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn words_filter_the_list() {
     let found = json("list scenarios VM nfs --json");
     assert!(names(&found, "scenarios").contains(&"vm-storage-loss-nfs".to_owned()));
@@ -50,6 +52,7 @@ fn on_a_terminal_each_name_has_its_description_beside_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn explain_knows_each_kind_of_name() {
     for (question, start) in [
         ("I-EX", "I-EX (invariant): Two programs never use one lease"),

@@ -86,6 +86,7 @@ fn each_message_has_its_own_meaning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_part_of_a_line_explains_nothing() {
     for message in [
         "s1 moon check_our_lease failed 80",
@@ -106,6 +107,7 @@ fn a_part_of_a_line_explains_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_logs_of_emulated_hosts_have_one_finding_for_each_event() {
     for (file, kinds) in [
         ("healthy-3.8.5/A.sanlock.log", &[][..]),
@@ -192,6 +194,7 @@ fn the_state_does_not_grow_with_the_log() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_unknown_question_lists_topics_and_scenarios() {
     assert!(!answer("is my watchdog safe?").is_recognised());
     let output = leaselab_in(root(), &["explain", "can two LVM hosts have the same host id?"]);

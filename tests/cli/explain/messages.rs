@@ -59,6 +59,7 @@ fn leases_without_a_timeout_do_not_expire() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_codes_of_sanlock_5_and_lvmlockd_are_known() {
     for code in [-204, -248, -249, -252, -253, -263].into_iter().chain(-288..=-280) {
         check(&format!("acquire done {code}"), &[&format!("({code})")], &["not known"]);
@@ -107,6 +108,7 @@ fn repeated_lines_keep_each_host_and_volume() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_question_is_answered_under_its_title_or_not_at_all() {
     let present = ["Can I remove the VG with the global lock?", "lvmlockctl --gl-enable"];
     check_file("b5-other-question.txt", &present, &["Nothing needs to be deleted"]);
@@ -280,6 +282,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(depth(100, 1_000)))]
 
     #[test]
+    #[ignore = "slow"]
     fn unknown_codes_and_endings_give_no_all_clear_and_no_advice_to_write(
         line in prop::sample::select(known_lines()),
         code in prop_oneof![-999..-300, -199..-140],

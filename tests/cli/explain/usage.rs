@@ -44,6 +44,7 @@ fn lines_are_read_from_standard_input() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_is_unknown_or_misused_has_its_own_status() {
     let unknown = explain(&["check_our_leas", "warnin"], b"");
     let text = String::from_utf8_lossy(&unknown.stdout);

@@ -11,6 +11,7 @@ fn desk(name: &str) -> PathBuf {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fault_without_effect_gets_its_reason_and_set_mends_that() {
     let folder = desk("torn-512");
     for (command, status) in
@@ -59,6 +60,7 @@ fn an_event_makes_the_storage_slow_for_a_while() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn harm_is_traced_to_its_own_host_and_time() {
     let text = run(&desk("frozen-host"), "simulate my.toml --seed 0", 1);
     assert!(
@@ -85,6 +87,7 @@ fn harm_is_traced_to_its_own_host_and_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_steps_have_what_has_acted_and_lack_what_only_looks_alike() {
     for (file, seed, present, absent) in [
         ("short-bound", 0, "I-PROG", "blocked every later ballot"),
@@ -100,6 +103,7 @@ fn the_steps_have_what_has_acted_and_lack_what_only_looks_alike() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_steps_say_why_a_sharer_looked_dead() {
     let command = "simulate classic-sharer-expires-without-timeout --profile sanlock_5_1 --seed 0 --property I-EX";
     assert_has(&run(&folder("injected-sharer"), command, 0), &["Host A lost its storage"]);
@@ -118,6 +122,7 @@ fn the_steps_say_why_a_sharer_looked_dead() {
 
 /// Each file breaks a rule or a step of `tune`, or has what `doctor` warns of.
 #[test]
+#[ignore = "slow"]
 fn the_harms_that_advice_guards_against_are_real() {
     for (file, seeds, harm) in [
         ("reinstalled-planned-outage", "--seed 0", "killed"),

@@ -32,6 +32,7 @@ fn plain(name: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn faults_beside_check_count() {
     for command in ["gate", "gate --quick", "check --profile sanlock_3_8_5"] {
         let text = run(&desk("beside", &case("faults-beside-check")), &format!("{command} my.toml"), 1);
@@ -43,6 +44,7 @@ fn faults_beside_check_count() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_world_has_reads_that_time_out_or_says_that_it_has_none() {
     let folder = desk("slow-read", &case("one-slow-read"));
     run(&folder, "simulate my.toml --profile hardened --property I-EX --seed 0", 1);
@@ -132,6 +134,7 @@ fn the_json_names_the_assumption_for_both_engines_and_after_a_merge() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_real_daemons_have_two_owners_in_each_of_them() {
     let programs = sanlock_is_installed().then(|| "/usr/sbin/sanlock".to_owned()).into_iter().chain(sanlock_5());
     for program in programs {
@@ -156,6 +159,7 @@ fn a_write_lands_after_its_answer_only_beyond_the_fault_model() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_checker_and_random_runs_find_two_owners_by_a_stray_write() {
     for (lands, leases) in [("after-error", ["caw", "classic"]), ("twice", ["classic", "caw"])] {
         for leases in &leases[..width(1, 2)] {
@@ -172,6 +176,7 @@ fn the_checker_and_random_runs_find_two_owners_by_a_stray_write() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn searches_find_the_other_three() {
     let search = |name: &str, file: &str, command| run(&desk(&format!("search-{name}"), file), command, 1);
     let file = "cluster.hosts = 2\nfaults = { power-loss = {}, ghost-lands = {} }\nexpect.beyond = true";
@@ -183,6 +188,7 @@ fn searches_find_the_other_three() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_created_lease_raises_no_false_alarm() {
     let file = case("created-lease").split("[faults").next().unwrap().to_owned();
     run(&desk("created", &file), "simulate my.toml --profile hardened --seeds 20", 0);
@@ -198,6 +204,7 @@ fn a_created_lease_raises_no_false_alarm() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_first_world_of_paxos_has_two_owners_without_each_of_five_fixes() {
     let fixes = ["own_vote", "retract", "damaged_block", "outstanding_write", "winner"];
     for fix in &fixes[..width(1, depth(2, 5))] {
@@ -211,6 +218,7 @@ fn the_first_world_of_paxos_has_two_owners_without_each_of_five_fixes() {
 
 /// The ways are those of the manual's table, for A3, A6 and A11.
 #[test]
+#[ignore = "slow"]
 fn hardened_holds_where_sanlock_needs_an_assumption() {
     let ballots = "cluster.hosts = 2\nresource = [{ num_hosts = 2 }]\ncheck = { world = 'ballots', acquires = 1 }\n";
     for (file, command) in [

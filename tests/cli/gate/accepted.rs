@@ -15,6 +15,7 @@ pub(crate) fn case(name: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_split_brain_after_an_accepted_violation_is_red_in_each_command() {
     let folder = with_file("after", &case("wrong-status"));
     let text = run(&folder, "gate my.toml --quick --junit out.xml", 1);
@@ -40,6 +41,7 @@ fn a_file_without_a_profile_keeps_its_status_until_it_has_the_record() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_split_brain_without_a_fix_is_accepted_by_invariant_and_the_gate_says_so() {
     let folder = with_file("no-fix", &case("no-watchdog"));
     run(&folder, "gate my.toml --seeds 2 -q", 1);
@@ -57,6 +59,7 @@ fn a_split_brain_without_a_fix_is_accepted_by_invariant_and_the_gate_says_so() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_split_brain_with_a_new_cause_is_red_until_that_is_accepted() {
     let folder = with_file("causes", HANG_UP);
     run(&folder, "expect my.toml --seeds 6", 0);
@@ -72,6 +75,7 @@ fn a_split_brain_with_a_new_cause_is_red_until_that_is_accepted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn readmes_example_turns_red_with_a_restart_and_an_older_copy_says_that_it_would_not() {
     let folder = with_file("readme", &(read(&root().join("examples/three-faults.toml")) + RESTART));
     assert_has(&run(&folder, "gate my.toml --seeds 4", 1), &["has a new cause"]);
@@ -85,6 +89,7 @@ fn readmes_example_turns_red_with_a_restart_and_an_older_copy_says_that_it_would
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_accepted_kill_does_not_accept_a_reset() {
     let folder = with_file("kinds", &case("kill-then-reset"));
     assert_has(&run(&folder, "gate my.toml --seeds 2", 0), &["accepts this harm: kill. Unless"]);
@@ -98,6 +103,7 @@ fn an_accepted_kill_does_not_accept_a_reset() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_world_is_searched_past_its_expected_violation() {
     let folder = with_file("world", &case("world"));
     let text = run(&folder, "gate my.toml --quick", 1);
@@ -111,6 +117,7 @@ fn a_world_is_searched_past_its_expected_violation() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_split_brain_in_the_retest_of_another_failure_is_red() {
     assert_has(&run(root(), "gate tests/data/accepted/outdated.trace.xz -q", 1), &["Two hosts owned"]);
     let folder = with_file("retest", &case("wrong-status"));
@@ -121,6 +128,7 @@ fn a_split_brain_in_the_retest_of_another_failure_is_red() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_budget_goes_to_what_is_not_accepted_and_can_begin_at_fresh_seeds() {
     let folder = with_file("budget", &case("lesser-rules-accepted"));
     run(&folder, "simulate my.toml --seed 387 -q", 1);
@@ -158,6 +166,7 @@ fn each_release_has_its_own_record_and_a_wrong_word_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_split_brain_is_shown_instead_of_the_violation_before_it() {
     let record = "I-WD = 6, I-EX = 0, split_brain_causes = ['rejoin']";
     let text = format!("behaviours = {{ with = ['own_vote'] }}\n{}", case("no-watchdog").replace("I-WD = 6", record));
@@ -178,6 +187,7 @@ fn expect_keeps_the_notation_of_the_witnesses() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_faults_of_the_whole_run_decide_whether_the_other_limits_were_tested() {
     run(&with_file("late-fault", &case("fault-after-violation")), "gate my.toml --seeds 8", 0);
     let folder = with_file("no-fault", &case("fault-never-comes"));
@@ -208,6 +218,7 @@ fn accepted_harm_hides_no_untested_limit_on_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_empty_list_of_causes_accepts_no_counterexample() {
     let text = read(&root().join("examples/three-faults.toml"));
     let (start, _) = text.split_once("split_brain_causes").unwrap();

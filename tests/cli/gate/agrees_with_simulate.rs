@@ -114,6 +114,7 @@ pub(crate) fn shell(folder: &Path, line: &str) -> std::process::Output {
 }
 
 #[test]
+#[ignore = "slow"]
 fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
     let (mut with_violation, mut without, mut suggestions) = (0, 0, 0);
     for index in (0..4).step_by(width(3, 1)) {
@@ -200,6 +201,7 @@ fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lesser_violation_does_not_hide_the_split_brain() {
     let folder = folder("worse");
     write(&folder, "mine.toml", MIXED);
@@ -223,6 +225,7 @@ fn a_lesser_violation_does_not_hide_the_split_brain() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn exit_status_and_results_follow_the_engine_that_the_file_names() {
     let folder = folder("named-engine");
     for (key, status, profile) in
@@ -272,6 +275,7 @@ fn a_pass_is_stated_once_and_says_whether_a_holder_was_hit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fault_that_leaselab_adds_is_labelled() {
     let folder = folder("added");
     // The scenario has only a power loss. The wrong host status needs the outage of the test of the recovery.

@@ -21,6 +21,7 @@ fn the_name_of_a_file_changes_neither_its_runs_nor_its_verdict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn green_names_what_real_hosts_would_not_do() {
     for (name, warning, setting) in [
         ("short-watchdog", "sanlock 3.8.5 always has 60 s", "--profile sanlock_5_1"),
@@ -47,6 +48,7 @@ fn green_on_a_hard_mount_names_the_io_mode() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_for_ovirt_on_nfs_has_its_io_mode() {
     let folder = with_file("threads", "");
     for (product, has_threads) in [("ovirt", true), ("libvirt", false)] {

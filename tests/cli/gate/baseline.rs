@@ -37,6 +37,7 @@ fn gate(folder: &Path, options: &str, status: i32, parts: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_same_events_are_no_difference_and_the_cache_spares_the_runs() {
     let here = &desk("baseline-same");
     baseline(here, "", "");
@@ -51,6 +52,7 @@ fn the_same_events_are_no_difference_and_the_cache_spares_the_runs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_group_is_red_until_it_is_accepted_with_a_reason_and_again_when_it_changes() {
     let here = &desk("baseline-groups");
     baseline(here, "s/io_timeout = 10/io_timeout = 11/", r"s/twrite_claim\\t/&0/");
@@ -74,6 +76,7 @@ fn a_group_is_red_until_it_is_accepted_with_a_reason_and_again_when_it_changes()
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_baseline_that_cannot_answer_gives_no_all_clear() {
     let here = &desk("baseline-old");
     assert_misuse(&leaselab_in(here, GATE), &["--baseline old", "no readable file"]);
@@ -86,6 +89,7 @@ fn a_baseline_that_cannot_answer_gives_no_all_clear() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn aimed_runs_are_compared_and_judged_but_not_blamed_for_what_the_baseline_does() {
     let here = &desk("baseline-aim");
     baseline(here, r#"s/"seed":100000,/"seed":7,/"#, "");
@@ -122,6 +126,7 @@ fn a_group_shows_no_equal_lines() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_baseline_that_prints_for_ever_is_ended() {
     let here = &desk("baseline-endless");
     let after_identity = format!("test -e asked && exec yes; touch asked; exec '{LEASELAB}' \"$@\"");

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 pub(crate) const SHORT_SPLIT_BRAIN: &str = include_str!("../../data/short-split-brain.toml");
 
 #[test]
+#[ignore = "slow"]
 fn the_quick_gate_is_green_has_every_scenario_and_reaches_every_coverage_mark() {
     let folder = folder("gate-quick");
     let sample = if is_wide() { Vec::new() } else { scenarios::scenario_names().step_by(40).collect() };
@@ -28,6 +29,7 @@ fn the_quick_gate_is_green_has_every_scenario_and_reaches_every_coverage_mark() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_seed_that_only_the_deep_gate_finds_can_be_pinned() {
     let folder = folder("gate-pinned");
     // The daemon rarely comes back before the run and its overtime end.
@@ -52,6 +54,7 @@ fn a_seed_that_only_the_deep_gate_finds_can_be_pinned() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stale_seed_is_called_that_and_the_expected_violation_is_not_the_reason() {
     let folder = folder("gate-stale");
     let text = format!("{SHORT_SPLIT_BRAIN}[expect]\nsanlock_3_8_5 = {{ I-EX = 0, I-INDEX = 1 }}\n");

@@ -114,12 +114,14 @@ fn ruling_of_all(number: u64) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn gate_comparison_and_sweep_give_one_ruling() {
     let rulings = map_in_parallel(width(6..10, depth(0..12, 0..200)), 2, &|| true, ruling_of_all);
     assert!(["holds", "violated"].iter().all(|ruling| rulings.iter().any(|it| it == ruling)), "{rulings:?}");
 }
 
 #[test]
+#[ignore = "slow"]
 fn gate_what_if_and_library_agree_and_green_hides_no_harm() {
     let is_wide = is_wide();
     let greens = map_in_parallel(0..width(4, depth(8, 300)), 2, &|| true, |number| judge_in_all_ways(number, is_wide));

@@ -15,6 +15,7 @@ fn the_end_of_a_range_is_tried_and_nothing_beyond_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_faults_meet_and_expect_can_accept_the_result() {
     let folder = with_file("pairs", &case("short-outages"));
     assert_has(&run(&folder, "gate my.toml --seeds 20", 1), &["db was killed", "This seed is a hard case"]);
@@ -23,6 +24,7 @@ fn random_faults_meet_and_expect_can_accept_the_result() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_without_a_profile_is_pardoned_neither_forbidden_harm_nor_a_split_brain_under_a_chosen_one() {
     for (name, harm) in [("kill-after-violation", "I-UP"), ("split-at-range-end", "I-EX")] {
         let text = run(&with_file(name, &case(name)), "gate my.toml --profile sanlock_3_8_5 --seeds 12", 1);

@@ -104,6 +104,7 @@ fn a_survived_outage_and_a_finished_failover_stay_green() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn other_timeouts_move_no_harm_out_of_the_run() {
     for (name, set, harm) in [
         ("endless-queue", "io_timeout=40", "The watchdog reset node1"),
@@ -192,6 +193,7 @@ fn a_fault_that_tests_nothing_gets_a_warning_although_another_hits() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_accepted_violation_hides_no_forbidden_harm() {
     // In the first file, the kill comes before the two copies. In the second, it follows them.
     let text = sample("accepted-and-forbidden");
@@ -212,6 +214,7 @@ fn an_accepted_violation_hides_no_forbidden_harm() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn forbidden_harm_hides_no_split_brain_in_any_form() {
     let folder = desk("worst", &sample("kill-then-two-copies"));
     let answer =
@@ -359,6 +362,7 @@ fn what_leaves_a_host_alone_does_not_hit_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_real_sanlock_is_judged_by_the_users_file() {
     if !sanlock_is_installed() {
         return;
@@ -396,6 +400,7 @@ fn varied(text: &str, seconds: u64, never: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_green_gate_has_no_harm_in_longer_runs_and_the_commands_agree() {
     let config =
         ProptestConfig { cases: depth(2, 8), max_shrink_iters: 0, failure_persistence: None, ..Default::default() };

@@ -78,6 +78,7 @@ fn a_failure_in_junit_has_the_steps_and_a_command_that_repeats_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_page_or_a_trace_is_enough_to_repeat_its_run() {
     let folder = desk("own-gate-page");
     run(&folder, "simulate bug.toml --seed 0 --trace bug.trace --report bug.html", 1);

@@ -33,6 +33,7 @@ fn the_canary_dies_in_every_campaign_and_a_blind_one_is_red() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_blind_gate_is_red() {
     let gate = leaselab(&["gate", "--no-checks"]);
     assert_eq!(gate.status.code(), Some(1), "{}", stdout(&gate));

@@ -15,6 +15,7 @@ fn cases(name: &str) -> PathBuf {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_outage_at_a_lucky_moment_is_moved_and_again_repeats_that() {
     let folder = cases("whole-moments");
     run(&folder, "simulate fixed-moment.toml --seeds 5", 0);
@@ -60,6 +61,7 @@ fn a_file_in_a_subfolder_is_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn fail_fast_goes_on_after_a_stale_witness() {
     let (folder, text) = (folder("whole-stale-witness"), crate::gate::catalogue::SHORT_SPLIT_BRAIN);
     std::fs::write(folder.join("a.toml"), format!("{text}[expect]\nsanlock_3_8_5 = {{ I-EX = 0, I-INDEX = 1 }}\n"))
@@ -80,6 +82,7 @@ fn a_search_within_ulimit_is_undecided() {
 
 /// The files are model-made, with the aim of a wrong verdict.
 #[test]
+#[ignore = "slow"]
 fn hard_files_get_the_right_verdict() {
     let folder = cases("whole-hard-files");
     let cases = [

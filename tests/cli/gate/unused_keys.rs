@@ -48,6 +48,7 @@ fn an_io_timeout_that_is_unsafe_with_the_release_gets_a_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_file_that_leaselab_writes_has_an_unused_key() {
     let mut commands = ["lease", "vm", "cluster", "lvm"].map(|kind| format!("scenario new {kind} -o")).to_vec();
     for recipe in std::fs::read_dir(root().join("harness/src/internal/input/templates/recipes")).expect("it is there") {

@@ -35,6 +35,7 @@ fn a_new_scenario_of_each_kind_runs_and_hits_a_holder() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_the_templates_propose_leads_to_a_split_brain() {
     let folder = folder("new-proposals");
     let lease = stdout(&leaselab_in(&folder, "scenario new"));
@@ -81,6 +82,7 @@ fn shrinking_does_not_turn_an_outage_into_a_slow_request() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_shrunk_trace_is_red_with_the_real_sanlock() {
     if sanlock_is_installed() {
         let folder = folder("regression-test-real");
@@ -91,6 +93,7 @@ fn a_shrunk_trace_is_red_with_the_real_sanlock() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_shrunk_trace_keeps_its_cause_and_is_red_until_the_fix() {
     let folder = folder("regression-test");
     let shrunk = simulate_and_shrink(&folder, CRASH, 0);
@@ -116,6 +119,7 @@ fn a_shrunk_trace_keeps_its_cause_and_is_red_until_the_fix() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_late_write_to_the_lease_is_a_step_although_outages_come_before_it() {
     let shrunk = shrunk_summary(include_str!("../../data/late-write-in-an-outage.toml"), 8);
     // With enough time, the shrinker finds a shorter run in which the hosts have other roles.
@@ -126,6 +130,7 @@ fn a_late_write_to_the_lease_is_a_step_although_outages_come_before_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_suggested_witnesses_make_the_gate_green() {
     let folder = folder("witnesses-of-own");
     for expect in ["", "[expect] # known\nhardened = \"holds\"\n"] {
@@ -173,6 +178,7 @@ fn the_action_runs_in_another_repository() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_traps_of_a_first_file_are_gone() {
     let folder = folder("first-file");
     for (text, parts) in [

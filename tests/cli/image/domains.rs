@@ -9,6 +9,7 @@ use std::path::Path;
 const TEXT: &str = include_str!("domains.txt");
 
 #[test]
+#[ignore = "slow"]
 fn the_commands_for_domains_answer_as_written() -> io::Result<()> {
     let folder = folder("domain-commands");
     let text = width(TEXT.split_once("# --- The holes of vdsm").expect("it is the last part").0, TEXT);

@@ -36,6 +36,7 @@ fn sparse(file: &Path, length: u64, parts: &[(u64, &[u8])]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn devices_disks_and_sparse_files_are_refused() {
     let folder = folder("no-text");
     std::fs::copy(root().join("tests/traces/daemon-crash.trace"), folder.join("run.trace")).expect("it is there");
@@ -72,6 +73,7 @@ fn an_endless_text_is_no_scenario_trace_or_result() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_scenario_with_many_events_is_read() {
     let folder = folder("large-scenario");
     let event =

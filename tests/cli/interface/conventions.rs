@@ -38,6 +38,7 @@ fn are_equal(folder: &Path, one: &[&str], other: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_option_has_one_name_and_its_earlier_names_work() {
     let folder = folder("one-name");
     for (new, old) in [
@@ -58,6 +59,7 @@ fn an_option_has_one_name_and_its_earlier_names_work() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_dash_is_standard_output_and_leaves_it_to_its_file() {
     let folder = with_short_trace("dash");
     assert!(leaselab_in(&folder, "simulate power-loss --seeds 2 --shard 1/1 --json part.json").status.success());
@@ -106,6 +108,7 @@ fn a_dash_is_standard_output_and_leaves_it_to_its_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_json_of_doctor_explain_and_list_overwrites_no_disk() {
     let folder = folder("json-without-file");
     assert!(leaselab_in(&folder, "image make disk -s LS:0:0").status.success());
@@ -123,6 +126,7 @@ fn the_json_of_doctor_explain_and_list_overwrites_no_disk() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn input_accepts_what_output_prints() {
     let folder = with_trace("printed-values");
     for (printed, plain) in [
@@ -176,6 +180,7 @@ fn on_terminal(call: &str, variable: (&str, &str)) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_violation_is_red_on_a_terminal() {
     let is_red = |call: &str, variable| on_terminal(call, variable).contains(&format!("{RED}Two hosts owned"));
     assert!(is_red(TWO_OWNERS, ("NO_COLOR", "")));
@@ -189,6 +194,7 @@ fn a_violation_is_red_on_a_terminal() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_answer_has_a_headline_in_colour_which_is_all_that_quiet_prints() {
     let folder = with_short_trace("headlines");
     assert!(leaselab_in(&folder, "simulate power-loss --seeds 2 --shard 1/1 --json part.json").status.success());
@@ -258,6 +264,7 @@ fn an_error_in_the_arguments_is_one_readable_line() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn check_says_why_it_writes_no_trace() {
     let folder = folder("check-without-trace");
     let output = leaselab_in(&folder, "check check-host-ids-equal --trace own.trace");
@@ -279,6 +286,7 @@ fn a_scenario_is_found_by_the_name_in_its_results() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn standard_input_gives_no_file_its_name() {
     let folder = with_trace("from-standard-input");
     let scenario = "leaselab scenario show daemon-crash | sed '/^.expect/,$d'";

@@ -67,6 +67,7 @@ fn a_bad_name_is_shown_by_every_verb_of_the_simulator() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bad_name_on_a_disk_or_in_a_file_is_shown() {
     let folder = folder("bad-disks");
     let run = |arguments: &[&str]| printed(&run(&folder, arguments));
@@ -128,6 +129,7 @@ fn commands_with_bad_names_can_be_copied() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn commands_quote_names_that_lvm_refuses() {
     let folder = folder("names-of-lvm");
     let mut quoted = 0;

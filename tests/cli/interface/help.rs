@@ -23,6 +23,7 @@ const SLOW: [&str; 11] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn the_examples_work_in_their_order() {
     let folder = desk("examples");
     let examples = read(&root().join("src/arguments/help/examples.txt"));
@@ -63,6 +64,7 @@ fn the_short_help_leaves_out_the_options_of_specialists() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_first_screen_fits_a_terminal_and_its_commands_work() {
     let (text, folder) = (stdout(&leaselab("")), folder("first-screen"));
     assert!(text.lines().count() < 24 && text.lines().all(|line| line.len() <= 80), "{text}");

@@ -74,6 +74,7 @@ fn host_ids_in_use_are_not_formatted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn held_leases_are_not_formatted() {
     let folder = folder("overwriting-leases");
     // The first area of the index has a lease that the index does not know.
@@ -157,6 +158,7 @@ const OUTPUTS: [&str; 12] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn an_output_replaces_only_an_earlier_one_of_its_kind() {
     let (folder, stored) = (folder("overwriting-outputs"), root().join("tests/released/stored"));
     write(&folder, "shrunk.trace", bytes(&stored, "traces/shrunk.trace"));

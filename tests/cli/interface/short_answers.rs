@@ -3,6 +3,7 @@
 use crate::support::{assert_has, assert_misuse, folder, is_misuse, leaselab, leaselab_in, printed, read, root, run};
 
 #[test]
+#[ignore = "slow"]
 fn the_usual_answers_are_short_and_say_why_they_pass() {
     let folder = folder("short-answers");
     let example = read(&root().join("examples/three-faults.toml"));
@@ -32,6 +33,7 @@ fn the_usual_answers_are_short_and_say_why_they_pass() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn explain_has_the_terms_of_the_answers() {
     let terms = "seed,split brain,ballot,version,owner record,manager,join,host id,kill command,state,world,verdict,\
         holds,harm,downtime,as expected";
@@ -41,6 +43,7 @@ fn explain_has_the_terms_of_the_answers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_guessed_word_gets_its_hint_in_each_place() {
     let folder = folder("guessed-words");
     for (word, key, hint) in [

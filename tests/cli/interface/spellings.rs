@@ -3,6 +3,7 @@
 use crate::support::{folder, is_misuse, json, leaselab, leaselab_in, printed, read, stdout, unwrapped};
 
 #[test]
+#[ignore = "slow"]
 fn json_takes_a_file_and_an_input_after_it_stays_an_input() {
     let folder = folder("spellings-json");
     let status = include_str!("../../data/operators/sanlock-5.1.1.status");

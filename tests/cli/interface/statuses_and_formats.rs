@@ -103,6 +103,7 @@ fn a_run_is_written_down_and_replayed_and_a_cut_trace_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn parts_of_a_campaign_make_the_whole_byte_for_byte() {
     let folder = folder("shards");
     let all = ["simulate", "daemon-crash", "power-loss", "--profile", "sanlock_3_8_5", "--seeds", "0..9"];

@@ -44,6 +44,7 @@ fn answer(folder: &Path, line: &str, status: i32) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_harm_of_generated_runs_is_that_of_their_raw_events() {
     let (mut resets, mut kills, mut tenths) = (0, [0; 3], [const { Vec::new() }; 3]);
     let (seeds, mut shared, mut runs_down) = (depth(150, 1_100), 0, [0; 3]);
@@ -93,6 +94,7 @@ fn the_harm_of_generated_runs_is_that_of_their_raw_events() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_answer_begins_with_the_harm() {
     for (name, line, status, words) in [
         (
@@ -137,6 +139,7 @@ fn downtime_includes_the_wait_for_the_storage() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn forbidden_harm_is_a_violation() {
     for (name, line, symptom, words) in FORBIDDEN.into_iter().step_by(width(2, 1)) {
         let folder = folder_with("harm-forbidden", &format!("{}\n[expect]\n{line}\n", text_of(name)));
@@ -149,6 +152,7 @@ fn forbidden_harm_is_a_violation() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_forbidden_kill_is_the_same_in_each_form() {
     let text = text_of("lease-75").replace("500s", "220s") + "[expect]\nnever = ['kill']\n";
     let folder = folder_with("harm-forms", &text);

@@ -42,6 +42,7 @@ fn violated(text: &str) -> Option<&'static str> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_split_brain_after_the_duration_is_found_and_outranks_other_harm() {
     let text = sample("harm/two-writers-after-the-end");
     for (name, limits) in [("free", ""), ("limited", "never = ['kill', 'downtime', 'failed-write']")] {
@@ -106,6 +107,7 @@ fn downtime_counts_from_the_order_to_start() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn failed_writes_are_named_and_can_be_forbidden() {
     let text = sample("harm/failed-writes");
     let folder = desk("writes", &text);

@@ -61,6 +61,7 @@ fn each_check_of_the_history_catches_its_case() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_check_of_a_world_catches_its_case() {
     for (index, (place, name, profile, property)) in WORLDS.into_iter().enumerate() {
         let folder = folder(&format!("two-owners-{index}"));

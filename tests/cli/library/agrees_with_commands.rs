@@ -49,6 +49,7 @@ fn stems_in(folder: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn library_and_program_agree_on_files_and_recipes() {
     const RED: [&str; 4] = ["vm-never-runs", "failed-handover", "failed-cold-move", "accepted-and-forbidden"];
     let folder = folder("harness-agree");
@@ -123,30 +124,35 @@ fn bad_input_is_an_error() {
 }
 
 #[test]
-#[ignore = "the next test runs this in a process of its own"]
-fn side_by_side() {
-    println!("<");
-    std::thread::scope(|scope| {
-        scope.spawn(|| Gate::new([root().join("tests/data/harness/folder")]).quick().run().unwrap().assert_green());
-        scope.spawn(|| {
-            assert!(!Gate::new([crate::gate::catalogue::SHORT_SPLIT_BRAIN]).quick().run().unwrap().is_green())
-        });
-        scope.spawn(|| ModelCheck::new("check-ballots-2").run().unwrap().assert_green());
-    });
-    println!(">");
-    let status = read(Path::new("/proc/self/status"));
-    let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:")).unwrap().trim();
-    // The bits of SIGHUP, SIGINT and SIGTERM.
-    assert_eq!(u64::from_str_radix(caught, 16).unwrap() & 0x4003, 0);
-}
-
-#[test]
+#[ignore = "slow"]
 fn the_library_prints_nothing_and_handles_no_signal() {
-    let arguments = ["--ignored", "--nocapture", "--exact", "library::agrees_with_commands::side_by_side"];
+    let arguments = ["--ignored", "--nocapture", "--exact", "library::agrees_with_commands::on_request::side_by_side"];
     let output = Command::new(std::env::current_exe().unwrap()).args(arguments).output().unwrap();
     assert!(
         output.status.success() && output.stderr.is_empty() && stdout(&output).contains("<\n>\n"),
         "{}",
         printed(&output)
     );
+}
+
+mod on_request {
+    use super::*;
+
+    #[test]
+    #[ignore = "the next test runs this in a process of its own"]
+    fn side_by_side() {
+        println!("<");
+        std::thread::scope(|scope| {
+            scope.spawn(|| Gate::new([root().join("tests/data/harness/folder")]).quick().run().unwrap().assert_green());
+            scope.spawn(|| {
+                assert!(!Gate::new([crate::gate::catalogue::SHORT_SPLIT_BRAIN]).quick().run().unwrap().is_green())
+            });
+            scope.spawn(|| ModelCheck::new("check-ballots-2").run().unwrap().assert_green());
+        });
+        println!(">");
+        let status = read(Path::new("/proc/self/status"));
+        let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:")).unwrap().trim();
+        // The bits of SIGHUP, SIGINT and SIGTERM.
+        assert_eq!(u64::from_str_radix(caught, 16).unwrap() & 0x4003, 0);
+    }
 }

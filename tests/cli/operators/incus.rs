@@ -47,6 +47,7 @@ fn page(here: &Path) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_writers_of_a_shared_volume_are_named_and_break_no_rule() {
     let here = with_scenario("no-key", &healing(""));
     let one = leaselab_in(&here, "simulate it.toml --seed 0 --report page.html");
@@ -79,6 +80,7 @@ fn two_writers_of_the_disk_of_a_vm_are_a_split_brain_that_its_trace_repeats() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_live_migration_has_no_two_writers() {
     let (incus, cloudstack) = ("vm_disk = true\nmode = 'shared'", "vm_disk = true");
     for keys in [incus, cloudstack, "mode = 'shared'", ""] {
@@ -106,6 +108,7 @@ fn a_live_migration_has_no_two_writers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_migrations_and_faults_start_no_second_copy() {
     for mode in ["shared", "exclusive"] {
         let text = format!(

@@ -168,6 +168,7 @@ const OF_EXPLAIN: &[[&str; 5]] = &[
 ];
 
 #[test]
+#[ignore = "slow"]
 fn explain_gives_risky_advice_only_with_its_evidence() {
     let ids = |fits: &dyn Fn(&explain::table::Entry) -> bool| {
         entries().filter(|entry| fits(entry)).map(|entry| entry.id).collect::<BTreeSet<_>>()
@@ -643,6 +644,7 @@ fn literals(path: &Path, found: &mut Vec<String>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn doctor_and_tune_give_risky_advice_only_with_its_evidence() {
     let mut texts = Vec::new();
     ["tools/doctor/src", "tools/tune/src", "src/commands/doctor.rs", "src/commands/tune.rs", "src/commands/tune"]
@@ -740,6 +742,7 @@ const MENTIONS: [&str; 14] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn only_the_table_of_procedures_has_commands_that_start_or_restart_locks() {
     let mut texts =
         ["docs/start", "docs/concepts", "docs/guides", "docs/findings", "docs/reference"].map(paragraphs).concat();

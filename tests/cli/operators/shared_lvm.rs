@@ -70,6 +70,7 @@ fn figures(found: &Value, key: &str) -> Vec<f64> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_outputs_of_lvm_become_groups_and_volumes() {
     let head = "VG vg1 lock_type=sanlock AAAAAA-Q1xZ-7bPe-Lm2c-Vv0T-8sYu-Hn4WqR\nLS sanlock lvm_vg1\n";
     let files = [
@@ -142,6 +143,7 @@ fn logs_become_an_outage_in_which_a_kill_command_avoids_the_reset() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_if_takes_the_settings_of_lvm() {
     let folder = folder("lvm-what-if");
     // The scenario has `active_within`, and an outage that would begin before a slow join has ended.

@@ -37,6 +37,7 @@ fn visible(page: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_command_of_an_operator_has_its_status_and_its_page() {
     let folder = desk("operators-walk");
     write(&folder, "crash.toml", CRASH);

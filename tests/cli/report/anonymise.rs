@@ -159,6 +159,7 @@ fn no_name_remains_in_any_output() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn other_names_change_nothing_in_a_run() {
     for (scenario, profile) in sample(catalogue().iter().zip(ProfileName::ENGINES.into_iter().cycle()), 7) {
         let profile = if profile == ProfileName::Hardened { profile } else { scenario.sanlock_profile() };

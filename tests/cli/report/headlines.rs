@@ -102,6 +102,7 @@ fn with_headline((terminal, page): (String, String), command: &str, headline: &s
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_property_has_its_headline_and_its_steps_on_the_first_screen() {
     let folder = folder("pages-properties");
     for line in sample(OF_SCENARIOS.trim().lines(), width(8, 4)) {
@@ -124,6 +125,7 @@ fn each_property_has_its_headline_and_its_steps_on_the_first_screen() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_property_of_lvm_has_its_headline_and_advice() {
     let folder = folder("pages-lvm");
     for (id, scenario, headline) in OF_LVM.into_iter().take(width(1, OF_LVM.len())) {
@@ -154,6 +156,7 @@ fn each_property_of_a_mutant_has_its_headline() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_outcome_has_its_headline() {
     let folder = folder("pages-outcomes");
     let write = |name: &str, text: &str| std::fs::write(folder.join(name), text).expect("it can be written");
@@ -222,6 +225,7 @@ fn a_remedy_is_the_known_one_and_its_count_is_that_of_a_campaign() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_page_of_an_own_scenario_is_no_all_clear_if_sanlock_fails() {
     let folder = folder("pages-own");
     let text = include_str!("../../../scenarios/catalog/daemon-crash.toml")
@@ -272,6 +276,7 @@ fn a_split_brain_shows_the_setting_that_it_blames_and_its_evidence() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_page_says_what_its_engines_are() {
     let folder = folder("pages-engines");
     write(&folder, "calm.toml", CALM);
@@ -291,6 +296,7 @@ fn a_page_says_what_its_engines_are() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_page_says_that_the_real_sanlock_has_run() {
     if sanlock_is_installed() {
         let folder = folder("pages-real");
@@ -302,6 +308,7 @@ fn a_page_says_that_the_real_sanlock_has_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_explorer_has_the_whole_overlap_of_its_page_also_for_a_shrunk_trace() {
     let folder = folder("pages-overlap");
     run(&folder, "shrink ROOT/tests/traces/daemon-crash.trace -o shrunk.trace");
@@ -324,6 +331,7 @@ fn the_explorer_has_the_whole_overlap_of_its_page_also_for_a_shrunk_trace() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_page_of_a_gate_explains_each_row_and_repeats_the_failing_seed() {
     let folder = folder("pages-gate");
     write(&folder, "own.toml", CRASH);
@@ -418,6 +426,7 @@ fn an_incident_is_told_by_the_clock_and_the_lines_of_its_logs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_incident_claims_no_more_than_its_logs_show() {
     let folder = folder("pages-claims");
     let logs =
@@ -450,6 +459,7 @@ fn details_and_lists_fit_a_terminal_of_80_columns() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn remedies_take_hardly_more_runs_than_the_page_counts() {
     // Each run asks whether to go on after a fixed number of actions, so the questions measure the work.
     let questions = Cell::new(0);

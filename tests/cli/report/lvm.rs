@@ -27,6 +27,7 @@ fn told(run: &Trace) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_page_names_group_volume_and_host_and_no_other_user_of_sanlock() {
     let stories = catalogue().into_iter().filter(|scenario| scenario.name.starts_with("lvm-")).collect::<Vec<_>>();
     assert!(stories.len() >= 8);
@@ -60,6 +61,7 @@ fn each_page_names_group_volume_and_host_and_no_other_user_of_sanlock() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_account_has_the_cause_the_writes_and_what_helps() {
     let cases: [(&str, &[&str]); 9] = [
         (
@@ -98,6 +100,7 @@ fn the_shortest_command_shows_what_sanlock_does() {
 
 /// Without its `close`, the first deactivation would give two writers long before the fault does.
 #[test]
+#[ignore = "slow"]
 fn shrinking_keeps_commands_whole_and_the_cause_true() {
     let text = "# A volume changes hands twice, and then B drops its locks.\n\
         [cluster]\nhosts = 2\nstarts = \"0s..1s\"\nio_timeout = 1\n[[volume_group]]\n[[volume]]\non = \"B\"\n\

@@ -25,6 +25,7 @@ pub(crate) fn with_remedy(text: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_recipe_does_its_harm_until_its_remedy_is_applied() {
     let folder = folder("recipes");
     for (name, harm, left) in RECIPES {

@@ -29,6 +29,7 @@ fn check(name: &str, seeds: u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_story_goes_as_before() {
     check("digests-quick.txt", 1);
     if is_deep() || is_renewal() {

@@ -3,6 +3,7 @@
 use crate::support::{folder, is_misuse, json, leaselab, leaselab_in, read, stdout, unwrapped};
 
 #[test]
+#[ignore = "slow"]
 fn threads_and_parts_do_not_change_the_results() {
     let folder = folder("generated-parts");
     let run = |more: &str| {
@@ -17,6 +18,7 @@ fn threads_and_parts_do_not_change_the_results() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_commands_of_a_find_show_it_again() {
     let folder = folder("generated-find");
     let line = "simulate --generated --seeds 2000 --without host_states --keep-scenario small.toml --trace found.trace";

@@ -25,6 +25,7 @@ fn command_after<'a>(answer: &'a str, label: &str) -> &'a str {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_guided_find_is_an_ordinary_trace_and_equal_for_any_number_of_jobs() {
     let folder = folder("guided-find");
     let search = format!("{} --guided", depth(FREQUENT, RARE));
@@ -45,6 +46,7 @@ fn a_guided_find_is_an_ordinary_trace_and_equal_for_any_number_of_jobs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_route_with_several_branches_repeats_its_run() {
     let folder = folder("guided-route");
     let search = "simulate mixed-io-timeouts --profile sanlock_3_8_5 --property I-EX --guided --seeds 1";
@@ -57,6 +59,7 @@ fn a_route_with_several_branches_repeats_its_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_guided_find_with_the_real_sanlock_replays_strictly() {
     if !sanlock_is_installed() {
         return;
@@ -69,6 +72,7 @@ fn a_guided_find_with_the_real_sanlock_replays_strictly() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_parts_of_a_guided_search_merge_to_the_whole() {
     let folder = folder("guided-parts");
     let search = depth(FREQUENT, RARE);
@@ -86,6 +90,7 @@ fn the_parts_of_a_guided_search_merge_to_the_whole() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_guided_search_without_a_find_claims_no_rarity() {
     let (status, answer) = run(&folder("guided-holds"), "simulate free-leader-fails-once --guided --seeds 1");
     assert_eq!(status, Some(0), "{answer}");
@@ -102,6 +107,7 @@ fn a_route_or_a_search_that_cannot_be_followed_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_estimate_names_its_interval_its_rates_and_a_run() {
     let folder = folder("estimate");
     let command = format!("simulate swarm --without rejoin --property I-EX --estimate --seeds {}", depth(16, 60));

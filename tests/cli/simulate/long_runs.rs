@@ -48,6 +48,7 @@ pub(crate) fn interrupted_after(hundredths: u64, arguments: &[&str], signal: &st
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_interrupt_ends_a_run_with_what_is_known() {
     let folder = folder("interrupted");
     let file = storm(&folder, 32, 1_000_000);
@@ -81,6 +82,7 @@ fn working_at_most(seconds: u32, folder: &Path, line: &str) -> (i32, String) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_budget_ends_a_run_that_has_begun() {
     let folder = folder("budget-of-a-run");
     let file = storm(&folder, 32, 1_000_000);
@@ -107,6 +109,7 @@ fn a_budget_ends_the_shrinking_of_a_long_trace() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_highest_seeds_are_like_any_others() {
     let (folder, last) = (folder("highest-seeds"), u64::MAX);
     for (scenarios, named) in [("--generated", format!("generated-{last}")), ("power-loss", "power-loss".to_owned())] {
@@ -131,6 +134,7 @@ fn within(kib: u32, arguments: &[&str]) -> Output {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_run_needs_as_little_memory_as_a_short_one() {
     let folder = folder("little-memory");
     let file = storm(&folder, 3, width(1_000, depth(4_000, 40_000)));

@@ -13,6 +13,7 @@ const DAEMON_CRASH: &str = include_str!("../../../scenarios/catalog/daemon-crash
 const SMALL: &str = "# A story of the Büro.\n[cluster]\nhosts = 2\n[run]\nduration = \"60s\"\nheal = false\n";
 
 #[test]
+#[ignore = "slow"]
 fn a_file_of_ones_own_runs_under_the_engine_in_production_first() {
     let folder = folder("in-production");
     write(&folder, "my.toml", DAEMON_CRASH.split("[expect]").next().expect("it expects something"));

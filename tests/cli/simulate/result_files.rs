@@ -56,6 +56,7 @@ fn has_worked_a_second(process: u32) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_interrupted_gate_is_undecided() {
     let folder = folder("interrupted-gate");
     // This search takes much longer than the test waits.

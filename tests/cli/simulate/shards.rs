@@ -28,6 +28,7 @@ fn edit(folder: &Path, from: &str, to: &str, change: impl FnOnce(&mut Value)) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn parts_with_a_budget_name_the_seeds_that_they_have_run() {
     let here = &folder("timed-parts");
     for campaign in ["power-loss", "--generated", "daemon-crash --profile sanlock_3_8_5 --property I-EX --guided"] {

@@ -32,6 +32,7 @@ fn spoilt(trace: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_further_read_keeps_the_old_path() {
     let (folder, trace) = recorded("read", SCENARIO, "simulate");
     // Without the lines of its first read, the trace is that of an engine which did not make it.
@@ -53,6 +54,7 @@ fn with_symptom(trace: &str, line: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn its_scenario_or_its_world_is_searched_again() {
     for (command, file) in [("simulate", SCENARIO), ("check", WORLD)] {
         let (folder, trace) = recorded(command, file, command);
@@ -79,6 +81,7 @@ fn it_passes_after_the_fix_or_with_another_symptom() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_plain_replay_falls_back_to_the_search_unless_actions_were_edited() {
     let (folder, trace) = recorded("replay", SCENARIO, "simulate");
     let replay = |trace: &str, options: &str, status| {

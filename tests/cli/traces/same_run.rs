@@ -39,6 +39,7 @@ fn second_of(trace: &str, action: &str) -> f64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_shrunk_split_brain_keeps_the_reason_and_the_time_of_the_manager() {
     let folder = two_causes();
     let [long, short] = ["long.trace", "short.trace"].map(|name| read(&folder.join(name)));
@@ -51,6 +52,7 @@ fn a_shrunk_split_brain_keeps_the_reason_and_the_time_of_the_manager() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn status_answers_at_each_moment_of_an_answer() {
     let folder = two_causes();
     for trace in ["long.trace", "short.trace"] {
@@ -69,6 +71,7 @@ fn status_answers_at_each_moment_of_an_answer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn confirm_runs_a_shrunk_trace_itself_or_says_that_it_could_not() {
     if !sanlock_is_installed() {
         return;

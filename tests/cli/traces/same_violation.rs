@@ -73,6 +73,7 @@ fn each_property_and_each_audit_has_a_case() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_property_of_a_witness_has_one_verdict() {
     let folder = folder("one-verdict-witnesses");
     for (id, scenario, profile) in OF_WITNESSES {
@@ -123,6 +124,7 @@ fn each_property_of_a_mutant_that_an_audit_finds_has_one_verdict() {
 
 /// The world does not know that a host's agent still waits for its join.
 #[test]
+#[ignore = "slow"]
 fn a_deadline_that_only_the_simulator_sees_has_one_verdict() {
     let folder = folder("one-verdict-deadline");
     all_agree(&folder, "simulate ROOT/tests/data/late-join.toml --profile hardened --seed 0", "I-PROG");

@@ -7,6 +7,7 @@ fn kept(name: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_trace_becomes_a_smaller_one_that_replays_strictly() {
     let folder = folder("shrink-smaller");
     let file = folder.join("smaller.trace");

@@ -46,6 +46,7 @@ fn a_trace_is_kept_of_each_mutant_that_is_caught() {
 
 /// The search around an outdated trace takes seconds, so the quick test ends it early. `.ci/run` has the deep one.
 #[test]
+#[ignore = "slow"]
 fn what_was_mended_stays_mended() {
     let count = for_each_in("tests/traces/mended", |file, trace| {
         let replayed = replay(&trace, &trace.case(), &mut ());

@@ -172,14 +172,9 @@ fn check_incidents(name: &str, count: u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn drawn_incidents_get_one_advice() {
     check_incidents("advice-drawn", width(1, depth(2, 10)));
-}
-
-#[test]
-#[ignore = "minutes: cargo test --test cli two_hundred -- --ignored --nocapture"]
-fn two_hundred_incidents_get_one_advice() {
-    check_incidents("advice-all", 200);
 }
 
 /// The import of the recorded incident with all its files: the folder with `i.toml`, the terminal's text and the page.
@@ -193,6 +188,7 @@ static IMPORTED: LazyLock<(PathBuf, String, String)> = LazyLock::new(|| {
 });
 
 #[test]
+#[ignore = "slow"]
 fn this_moment_and_an_outage_like_it_are_told_apart() {
     let (folder, terminal, page) = &*IMPORTED;
     assert!(terminal.contains("Consider io_timeout 25.") && terminal.contains("no_path_retry 37"), "{terminal}");
@@ -208,6 +204,7 @@ fn this_moment_and_an_outage_like_it_are_told_apart() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_own_outage_at_a_lucky_moment_is_moved_as_well() {
     let folder = folder("advice-own");
     let text = "# Lucky.\n[cluster]\nhosts = 1\n[[event]]\nafter = 'renewal'\nof = 'A'\nat = '1s'\nhost = 'A'\ndo = 'cut'\nlasts = '140s'\n";
@@ -235,6 +232,7 @@ fn each_kind_of_file_gives_one_advice() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_incident_page_takes_times_and_names_from_the_logs() {
     let (_, terminal, page) = &*IMPORTED;
     assert!(terminal.contains("15:25:03 db was killed by sanlock on node1."), "{terminal}");
@@ -254,6 +252,7 @@ fn the_incident_page_takes_times_and_names_from_the_logs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_what_if_that_tune_suggests_agrees_with_it() {
     let folder = folder("advice-suggested");
     for arguments in [
@@ -279,5 +278,15 @@ fn the_what_if_that_tune_suggests_agrees_with_it() {
         assert!(answer.starts_with(&advised), "{arguments}: {advised}, but {answer}");
         let io_timeout = &compared["advice"]["io_timeout"];
         assert!([&Value::Null, &tuned["recommended"]].contains(&io_timeout), "{arguments}: {compared}");
+    }
+}
+
+mod on_request {
+    use super::*;
+
+    #[test]
+    #[ignore = "minutes: cargo test --test cli two_hundred -- --ignored --nocapture"]
+    fn two_hundred_incidents_get_one_advice() {
+        check_incidents("advice-all", 200);
     }
 }

@@ -140,6 +140,7 @@ fn without_page(arguments: &str) -> (Option<i32>, String) {
 static OF_LOGS: LazyLock<(Option<i32>, String, String)> = LazyLock::new(|| with_page("tune-page", LOGS));
 
 #[test]
+#[ignore = "slow"]
 fn the_certainty_fits_the_evidence() {
     let (_, text, page) = &*OF_LOGS;
     assert!(text.contains("outages. Consider io_timeout 25, judging by 2 outages in 8.4 minutes."), "{text}");
@@ -155,6 +156,7 @@ fn the_certainty_fits_the_evidence() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_dangerous_multipath_setting_is_the_headline() {
     for (arguments, headline) in [
         (format!("{LOGS} --no-path-retry 40"), "no_path_retry 40 can reset hosts: lower it to 16 now"),
@@ -214,6 +216,7 @@ fn an_answer_for_nfs_has_nothing_of_multipath() {
 const ABOVE_29: &str = "do not use an io_timeout above 29";
 
 #[test]
+#[ignore = "slow"]
 fn warnings_accompany_the_advice() {
     let incus = "Incus keeps the disks of VMs active in shared mode";
     for (arguments, io_timeout, expected) in [

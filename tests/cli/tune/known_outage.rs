@@ -47,17 +47,13 @@ fn check_advice(seconds: u32) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_advice_survives_and_one_second_less_does_not() {
     depth(&[59][..], &[20, 58, 59, 75, 120, 202, 299, 300]).iter().copied().for_each(check_advice);
 }
 
 #[test]
-#[ignore = "minutes: cargo test --test cli each_length -- --ignored"]
-fn each_length_from_20_to_300_seconds_gets_exact_advice() {
-    (20..=300).for_each(check_advice);
-}
-
-#[test]
+#[ignore = "slow"]
 fn downtime_does_not_fall_when_the_outage_grows() {
     let lengths = depth(&[70, 75, 88][..], &[20, 50, 60, 70, 75, 80, 85, 88, 100, 120, 150, 200, 300]);
     for scenario in ["vm-storage-loss", "lvm-storage-lost"] {
@@ -135,6 +131,7 @@ fn an_accepted_loss_is_named_in_the_first_lines() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_if_gives_the_advice_of_tune_without_a_false_superlative() {
     let what_if = |rest: &str| json_of(&format!("what-if vm-storage-loss --seeds 20 --outage {rest}"));
     let found = what_if("75s --set io_timeout=10 --set io_timeout=15 --set io_timeout=13");
@@ -213,5 +210,15 @@ fn pages_plot_the_availability() {
         let page = read(&folder.join("p.html"));
         assert!(parts.iter().all(|part| page.contains(part)) && !page.contains("99 % end within"), "{page}");
         assert!(page.contains("<small>all work again after 75 s</small>"), "{page}");
+    }
+}
+
+mod on_request {
+    use super::*;
+
+    #[test]
+    #[ignore = "minutes: cargo test --test cli each_length -- --ignored"]
+    fn each_length_from_20_to_300_seconds_gets_exact_advice() {
+        (20..=300).for_each(check_advice);
     }
 }

@@ -135,6 +135,7 @@ fn follow_on(advice: &Advice, site: Site, new_host: &dyn Fn() -> Host) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_steps_of_tune_give_a_green_host_and_need_each_required_setting() {
     for site in sites() {
         follow_tune("carried-tune", site, "--length 100s");
@@ -142,6 +143,7 @@ fn the_steps_of_tune_give_a_green_host_and_need_each_required_setting() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn so_do_those_for_another_watchdog_and_for_a_long_outage() {
     let site = |product, profile| Site::new(product, Transport::Iscsi, 2, profile);
     follow_tune("carried-long", site(Product::Ovirt, ProfileName::Sanlock51), "--length 180s --watchdog 70");
@@ -152,6 +154,7 @@ fn so_do_those_for_another_watchdog_and_for_a_long_outage() {
 
 /// An operator has raised only the io_timeout.
 #[test]
+#[ignore = "slow"]
 fn the_advice_of_doctor_gives_a_green_host() {
     for site in sites() {
         let (advice, mut host) =

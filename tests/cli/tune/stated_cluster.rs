@@ -37,6 +37,7 @@ pub(crate) fn is_red(file: &Path, settings: &str, seeds: u64) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_hosted_engine_on_nfs_gets_settings_steps_and_a_gate() {
     let folder = folder("stated-hosted");
     let cluster = format!("--product ovirt-hosted --storage nfs --hosts {} --release 3.8.5", depth(2, 6));
@@ -79,6 +80,7 @@ fn a_hosted_engine_on_nfs_gets_settings_steps_and_a_gate() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn libvirt_gets_both_places_of_the_io_timeout_and_a_boot_disk_keeps_its_queue() {
     let folder = folder("stated-libvirt");
     let text = run(&folder, "tune --length 100s --product libvirt --storage iscsi --hosts 2 --scenario o.toml", 0);
@@ -222,6 +224,7 @@ fn assert_order(text: &str, parts: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_a_stated_release_ends_the_warning_of_sanlock_5() {
     let (folder, options) = (folder("stated-release"), "--length 300s --product ovirt --storage fc");
     let warning = "with sanlock 5.1.1, do not use an io_timeout above 29";
@@ -237,6 +240,7 @@ fn a_join_during_the_outage_needs_the_wait_at_each_boot() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_watchdog_is_set_and_verified_while_all_hosts_are_out() {
     let folder = folder("stated-watchdog");
     for (product, seconds, leave, join) in [
@@ -277,6 +281,7 @@ fn the_check_of_a_plan_fails_if_the_watchdog_was_not_raised() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn another_watchdog_needs_a_sanlock_after_3_8_5() {
     let folder = folder("stated-fixed-watchdog");
     for cluster in ["", "--product ovirt --storage iscsi", "--product ovirt --storage iscsi --release 3.8.5"] {
@@ -290,6 +295,7 @@ fn another_watchdog_needs_a_sanlock_after_3_8_5() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_queue_that_ends_within_the_outage_must_change() {
     let text = advice(&folder("stated-fail"), "--length 40s --product lvm --storage iscsi --no-path-retry fail");
     check(
@@ -339,6 +345,7 @@ fn a_soft_mount_is_advised_only_with_its_risk() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nfs_gets_its_grace_period_and_too_short_an_io_timeout_its_reason() {
     let folder = folder("stated-edges");
     check(&advice(&folder, "--length 30s --product ovirt --storage nfs"), &["grace period, such as 45 or 90 s"], &[]);
@@ -372,6 +379,7 @@ fn a_longer_watchdog_does_not_count_for_today() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_assumed_release_gets_the_condition_about_joins() {
     let folder = folder("stated-assumed-join");
     for (cluster, is_named) in [("libvirt", true), ("libvirt --release 3.8.5", false), ("lvm", false)] {
@@ -381,6 +389,7 @@ fn an_assumed_release_gets_the_condition_about_joins() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_json_says_whether_the_watchdog_needs_a_later_release() {
     for (release, watchdog, expected) in [("3.8.5", 120, true), ("3.8.5", 60, false), ("5.1.1", 120, false)] {
         let folder = folder("stated-later-release");
@@ -399,45 +408,6 @@ fn trial(product: Product, storage: Transport, profile: ProfileName, seconds: f6
     Trial::of(&answer, &outages, None).expect("an io_timeout is long enough")
 }
 
-/// The environment variable `CLUSTERS` chooses those whose options contain it.
-#[test]
-#[ignore = "minutes: cargo test --test cli each_cluster -- --ignored --nocapture"]
-#[expect(clippy::disallowed_methods, reason = "a test has no arguments")]
-fn each_cluster_gets_a_green_gate_or_is_told_that_no_setting_is_safe() {
-    let (folder, wanted) = (folder("stated-all"), std::env::var("CLUSTERS").unwrap_or_default());
-    let (mut gates, mut joins, mut files) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
-    for (site, seconds) in all_cases() {
-        let options = format!("{} --length {seconds}s", site.options());
-        if !options.contains(&wanted) {
-            continue;
-        }
-        let output = leaselab_in(&folder, &format!("tune {options} --scenario o.toml --force"));
-        let text = stdout(&output);
-        println!("{options}: {}", text.lines().find(|line| !line.starts_with("With ")).unwrap_or_default());
-        if !output.status.success() {
-            check(&text, &["No setting is safe", "a host that has just joined"], &[]);
-            continue;
-        }
-        // Neither comments nor `[site]` change a run.
-        let runs_of = |file: &str| {
-            let is_idle = |line: &&str| ["#", "product =", "storage ="].iter().any(|start| line.starts_with(start));
-            file.lines().filter(|line| !is_idle(line)).collect::<String>()
-        };
-        if gates.insert(runs_of(&read(&folder.join("o.toml")))) {
-            let name = format!("{}-{}-{}-{seconds}.toml", site.product.id(), site.storage.id(), site.release());
-            std::fs::rename(folder.join("o.toml"), folder.join(&name)).expect("it can be renamed");
-            files.push(name);
-        }
-        // A join has no outage, so only the timeouts and the client matter.
-        let trial = trial(site.product, site.storage, site.profile, seconds);
-        if joins.insert((site.product == Product::Lvm, site.profile.id(), trial.advised.0.io_timeout as u32)) {
-            std::fs::write(folder.join("join.toml"), trial.text_of_join()).expect("it can be written");
-            run(&folder, "simulate join.toml --seeds 0..1000 --jobs 1", 0);
-        }
-    }
-    println!("{} joins\n{}", joins.len(), run(&folder, &format!("gate {} --jobs 1", files.join(" ")), 0));
-}
-
 fn all_cases() -> Vec<(Site, f64)> {
     let mut cases = Vec::new();
     for product in Product::ALL {
@@ -452,4 +422,47 @@ fn all_cases() -> Vec<(Site, f64)> {
         }
     }
     cases
+}
+
+mod on_request {
+    use super::*;
+
+    /// The environment variable `CLUSTERS` chooses those whose options contain it.
+    #[test]
+    #[ignore = "minutes: cargo test --test cli each_cluster -- --ignored --nocapture"]
+    #[expect(clippy::disallowed_methods, reason = "a test has no arguments")]
+    fn each_cluster_gets_a_green_gate_or_is_told_that_no_setting_is_safe() {
+        let (folder, wanted) = (folder("stated-all"), std::env::var("CLUSTERS").unwrap_or_default());
+        let (mut gates, mut joins, mut files) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
+        for (site, seconds) in all_cases() {
+            let options = format!("{} --length {seconds}s", site.options());
+            if !options.contains(&wanted) {
+                continue;
+            }
+            let output = leaselab_in(&folder, &format!("tune {options} --scenario o.toml --force"));
+            let text = stdout(&output);
+            println!("{options}: {}", text.lines().find(|line| !line.starts_with("With ")).unwrap_or_default());
+            if !output.status.success() {
+                check(&text, &["No setting is safe", "a host that has just joined"], &[]);
+                continue;
+            }
+            // Neither comments nor `[site]` change a run.
+            let runs_of = |file: &str| {
+                let is_idle = |line: &&str| ["#", "product =", "storage ="].iter().any(|start| line.starts_with(start));
+                file.lines().filter(|line| !is_idle(line)).collect::<String>()
+            };
+            if gates.insert(runs_of(&read(&folder.join("o.toml")))) {
+                let name = format!("{}-{}-{}-{seconds}.toml", site.product.id(), site.storage.id(), site.release());
+                std::fs::rename(folder.join("o.toml"), folder.join(&name)).expect("it can be renamed");
+                files.push(name);
+            }
+            // A join has no outage, so only the timeouts and the client matter.
+            let trial = trial(site.product, site.storage, site.profile, seconds);
+            if joins.insert((site.product == Product::Lvm, site.profile.id(), trial.advised.0.io_timeout as u32)) {
+                std::fs::write(folder.join("join.toml"), trial.text_of_join()).expect("it can be written");
+                run(&folder, "simulate join.toml --seeds 0..1000 --jobs 1", 0);
+            }
+        }
+        println!("{} joins\n{}", joins.len(), run(&folder, &format!("gate {} --jobs 1", files.join(" ")), 0));
+    }
 }

@@ -18,6 +18,7 @@ fn covers(estimate: &Value, expected: f64) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_thousand_outages_agree_with_the_formulas() {
     let folder = folder("what-if-formulas");
     let outage = "# One outage.\n[cluster]\nhosts = 1\n[workload]\nprocesses = 0\n[[event]]\nat = '100s..300s'\nhost = 'A'\n\
@@ -31,6 +32,7 @@ fn a_thousand_outages_agree_with_the_formulas() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_incident_says_which_setting_would_have_saved_its_machines() {
     let folder = folder("what-if-incident");
     let files =
@@ -89,6 +91,7 @@ fn the_hardened_engine_is_not_offered_as_a_product() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_kind_of_setting_has_its_effect_whatever_the_threads() {
     let folder = folder("what-if-effects");
     let two_owners =

@@ -60,6 +60,7 @@ fn no_setting_is_best_if_one_vm_gains_and_another_loses() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn chance_is_seldom_a_clear_difference() {
     let scenario = Scenario::named("power-loss").expect("it is in the catalogue");
     let setup = Case::new(&scenario, scenario.sanlock_profile(), 0).setup;
@@ -146,6 +147,7 @@ fn broken_limits_are_counted_as_the_gate_judges_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fault_of_sanlocks_own_io_says_that_it_spares_the_vms() {
     let folder = folder("pairs-writes-fail");
     let file = format!("{DATA}/writes-fail.toml");
@@ -167,6 +169,7 @@ fn a_fault_of_sanlocks_own_io_says_that_it_spares_the_vms() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rare_split_brain_keeps_a_setting_from_being_best_or_advised() {
     for (file, setting, seeds) in
         [("rare-split-brain", "io_timeout=29", "160..180"), ("split-brain-in-1000-runs", "io_timeout=20", "20..40")]
@@ -213,6 +216,7 @@ fn assert_warns_of(found: &Value, devices: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_device_wins_by_leaving_a_fenced_host_running() {
     let folder = folder("what-if-spared");
     for own in ["none", "honest", "lies"] {
@@ -233,6 +237,7 @@ fn no_device_wins_by_leaving_a_fenced_host_running() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_device_that_cannot_fence_can_still_lose() {
     let (folder, crash) =
         (folder("what-if-unfenced"), "{ at = '100s', host = 'A', do = 'power-loss', lasts = '8min' }");
@@ -250,6 +255,7 @@ fn a_device_that_can_fence_does_not_win_with_more_kills() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_downtime_of_a_fence_costs_no_setting_its_win() {
     let fence = "{ at = '10min', host = 'A', do = 'fence-host' }";
     let three = ["none,io_timeout=20", "honest,io_timeout=20 --set io_timeout=10"];
@@ -258,6 +264,7 @@ fn the_downtime_of_a_fence_costs_no_setting_its_win() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_device_that_all_choices_share_is_marked_only_if_it_is_worse_than_that_of_the_file() {
     let folder = folder("what-if-one-device");
     for (own, shared) in [
@@ -307,6 +314,7 @@ const KILLED_IF_PAUSED: &str = "vm = [{ name = 'web', on = 'A', resume = 'kill' 
 const LONG_OUTAGE: &str = "event = [{ at = '2min', host = 'A', do = 'cut', lasts = '200s' }]";
 
 #[test]
+#[ignore = "slow"]
 fn no_setting_wins_by_leaving_a_vm_down() {
     let fenced = format!(
         "manager.power_management = 'honest'\nvm = [{LEASED}, {{ name = 'web', on = 'B' }}]\n\
@@ -346,6 +354,7 @@ fn a_file_that_forbids_kills_prefers_a_vm_that_stays_down() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_untested_setting_with_fewer_kills_does_not_lose_on_a_lesser_harm() {
     // The second event waits for a kill, so it never happens with the longer timeout.
     let text = format!(
@@ -359,6 +368,7 @@ fn an_untested_setting_with_fewer_kills_does_not_lose_on_a_lesser_harm() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_that_ends_during_a_random_outage_costs_no_setting_its_win() {
     // The second VM stays down with any setting.
     let text = format!(
@@ -383,6 +393,7 @@ fn a_vm_that_stays_paused_in_an_incident_was_not_saved() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_volume_that_stays_active_without_its_lock_is_no_gain() {
     let reset = "{ at = '10min', host = 'C', do = 'kill-daemon' }";
     for (standby, event, rival) in
@@ -418,6 +429,7 @@ fn endless_queueing_is_no_reason_to_drop_the_kill_command() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_weaker_kill_command_wins_only_if_its_setting_is_safer_in_another_way() {
     let longer = "kill_command=false,io_timeout=13";
     let (fewer_losses, open) = (format!("{longer} loses the fewest leases"), "No setting is clearly better");
@@ -440,6 +452,7 @@ fn a_weaker_kill_command_wins_only_if_its_setting_is_safer_in_another_way() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn of_two_settings_that_help_alike_in_an_incident_the_safer_one_wins() {
     // An io_timeout of 14 only avoids the reset, and 25 keeps the locks.
     for (has_command, loser, winner) in [

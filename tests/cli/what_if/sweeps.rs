@@ -24,6 +24,7 @@ fn standings(points: &[Value]) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_edge_is_the_advice_of_tune_and_each_bad_point_can_be_repeated() {
     let folder = desk("edge", "controller-failover");
     let points = points(&folder, "io_timeout=13..18 --outage 100s --seeds 20");
@@ -42,6 +43,7 @@ fn the_edge_is_the_advice_of_tune_and_each_bad_point_can_be_repeated() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_length_of_the_outage_and_limits_on_time_count() {
     let folder = desk("length", "controller-failover");
     assert_eq!(standings(&points(&folder, "outage=40s..100s:15s --seeds 10")), ["good", "good", "bad", "bad", "bad"]);
@@ -145,6 +147,7 @@ fn the_picture_marks_the_value_of_the_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_is_unsafe_in_a_sweep_is_never_best_or_advised() {
     let folder = desk("hazards", "controller-failover");
     run(&folder, "scenario new host-dies --product ovirt --storage nfs --hosts 2 -o nfs.toml", 0);
@@ -175,6 +178,7 @@ fn a_lesser_rule_counts_unless_the_file_expects_its_violation() {
 const CLUSTER: &str = "ROOT/tests/data/sweep";
 
 #[test]
+#[ignore = "slow"]
 fn several_files_give_a_window_whose_edges_the_gate_confirms() {
     let folder = folder("sweep-window");
     let (values, seeds) = width(("10,13,22", "--seeds 1"), ("11,12,17,18,19", ""));
@@ -260,6 +264,7 @@ fn a_comparison_judges_the_limit_on_time_of_an_incident() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_settings_give_a_heat_map_that_names_what_the_release_lacks() {
     let folder = folder("sweep-grid");
     let grid = "--sweep io_timeout=10,25 --sweep watchdog=30,60 --seeds 1 --json s.json --csv s.csv --report s.html";
@@ -288,6 +293,7 @@ fn a_watchdog_that_the_release_lacks_is_named_even_if_the_file_has_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_interrupted_sweep_keeps_its_finished_points() {
     let folder = folder("sweep-interrupted");
     let file = "vm = [{ lease = 'R1' }]\nevent = [{ at = '100s', do = 'cut', lasts = '5s' }]";
@@ -301,6 +307,7 @@ fn an_interrupted_sweep_keeps_its_finished_points() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_limit_on_time_that_is_kept_after_the_duration_holds_everywhere() {
     let folder = folder("sweep-restart");
     let file = "vm = [{ on = 'A', lease = 'R1', restart_within = '0s..260s' }]\n\

@@ -62,34 +62,39 @@ impl Drop for Host {
     }
 }
 
-#[test]
-#[ignore = "needs libvirt-sanlock, libvirt-clients, libvirt-daemon-driver-qemu and qemu-system-x86"]
-fn qemu_takes_a_lease_and_a_second_start_is_refused() {
-    // The path of a socket must be short.
-    let here = &PathBuf::from(format!("/tmp/leaselab-qemu-{}", std::process::id()));
-    for host in ["1/etc", "2/etc"].map(|it| here.join(it)) {
-        std::fs::create_dir_all(&host).unwrap();
-        std::fs::write(host.join("qemu.conf"), "lock_manager = \"sanlock\"\nstdio_handler = \"file\"\n").unwrap();
+mod on_request {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs libvirt-sanlock, libvirt-clients, libvirt-daemon-driver-qemu and qemu-system-x86"]
+    fn qemu_takes_a_lease_and_a_second_start_is_refused() {
+        // The path of a socket must be short.
+        let here = &PathBuf::from(format!("/tmp/leaselab-qemu-{}", std::process::id()));
+        for host in ["1/etc", "2/etc"].map(|it| here.join(it)) {
+            std::fs::create_dir_all(&host).unwrap();
+            std::fs::write(host.join("qemu.conf"), "lock_manager = \"sanlock\"\nstdio_handler = \"file\"\n").unwrap();
+        }
+        leaselab(here, "image domain d --uuid LS --vm db", 0);
+        leaselab(here, "simulate vm-storage-loss --seed 0 --trace t", 0);
+        let target = format!("'{}/d/dom_md/xleases' offset='3145728'", here.display());
+        let xml =
+            leaselab(here, "status t --host A --at 50 --what dumpxml", 0).replace("'d0' offset='1048576'", &target);
+        std::fs::write(here.join("db.xml"), xml).unwrap();
+        // As root, libvirt would use the accounts and folders of the system.
+        if here.metadata().unwrap().uid() == 0 {
+            assert!(command(here, "chown", &format!("-R {NOBODY}:{NOBODY} .")).status().unwrap().success());
+        }
+        let shows = |words| soon(|| leaselab(here, "image show d", 0).contains(words));
+        let [one, two] = [1, 2].map(|id| Host::join(here, id));
+        one.virsh("create ../db.xml").unwrap();
+        shows("owned by host id 1, version 1");
+        let refusal = two.virsh("create ../db.xml").unwrap_err();
+        assert!(refusal.contains("Lease is held by another host"), "{refusal}");
+        one.end_machine();
+        shows("no owner, version 1");
+        two.virsh("create ../db.xml").unwrap();
+        shows("owned by host id 2, version 2");
+        drop((one, two));
+        std::fs::remove_dir_all(here).unwrap();
     }
-    leaselab(here, "image domain d --uuid LS --vm db", 0);
-    leaselab(here, "simulate vm-storage-loss --seed 0 --trace t", 0);
-    let target = format!("'{}/d/dom_md/xleases' offset='3145728'", here.display());
-    let xml = leaselab(here, "status t --host A --at 50 --what dumpxml", 0).replace("'d0' offset='1048576'", &target);
-    std::fs::write(here.join("db.xml"), xml).unwrap();
-    // As root, libvirt would use the accounts and folders of the system.
-    if here.metadata().unwrap().uid() == 0 {
-        assert!(command(here, "chown", &format!("-R {NOBODY}:{NOBODY} .")).status().unwrap().success());
-    }
-    let shows = |words| soon(|| leaselab(here, "image show d", 0).contains(words));
-    let [one, two] = [1, 2].map(|id| Host::join(here, id));
-    one.virsh("create ../db.xml").unwrap();
-    shows("owned by host id 1, version 1");
-    let refusal = two.virsh("create ../db.xml").unwrap_err();
-    assert!(refusal.contains("Lease is held by another host"), "{refusal}");
-    one.end_machine();
-    shows("no owner, version 1");
-    two.virsh("create ../db.xml").unwrap();
-    shows("owned by host id 2, version 2");
-    drop((one, two));
-    std::fs::remove_dir_all(here).unwrap();
 }

@@ -50,6 +50,7 @@ fn doctor(here: &Path, status: i32) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_doctor_reads_what_ovirt_reports() {
     let mut compared = 0;
     for state in STATES.iter() {
@@ -131,6 +132,7 @@ fn same_bytes(here: &Path, state: &Value, file: &str, from: u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn block_domains_and_older_versions_have_the_recorded_bytes() {
     for version in [4, 5] {
         let [created, held] = [1, 2].map(|step| state(&format!("blkv{version}-{step}")));
@@ -162,6 +164,7 @@ fn block_domains_and_older_versions_have_the_recorded_bytes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_imported_pool_runs_with_the_owners_of_its_disks() {
     for (states, hosted) in [(&["domv5-2"][..], false), (&["blkv4-2"], false), (&["domv5-2", "he-1"], true)] {
         let here = &folder("domain-import");

@@ -16,6 +16,7 @@ fn findings(folder: &Path, mistake: &str, drill: &str) -> Vec<DrillFinding> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_kind_of_mistake_is_found_by_its_drill() {
     if !sanlock_is_installed() {
         return;
@@ -39,6 +40,7 @@ fn each_kind_of_mistake_is_found_by_its_drill() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_known_finding_is_found_and_marked() {
     if !sanlock_is_installed() {
         return;

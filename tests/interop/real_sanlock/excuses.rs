@@ -33,6 +33,7 @@ fn check(program: &str, release: Original) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sanlock_3_needs_each_of_its_excuses() {
     if sanlock_is_installed() {
         check(SANLOCK, Original::Sanlock3);

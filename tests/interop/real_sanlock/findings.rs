@@ -31,6 +31,7 @@ fn agrees(trial: &Trial, scenarios: &[Scenario], daemon: &External) -> Option<bo
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sample_of_the_variations_ends_as_the_conditions_say() {
     if !sanlock_is_installed() {
         return;

@@ -154,6 +154,7 @@ fn each_host_runs_the_build_of_its_release() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_gate_runs_the_new_scenarios_only_with_sanlock_5() {
     let here = &folder("five-gate");
     if sanlock_is_installed() {

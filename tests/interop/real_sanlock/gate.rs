@@ -15,6 +15,7 @@ pub(crate) fn with_mistake(folder: &Path, mistake: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_gate_catches_each_mistake_and_passes_the_daemon_without_one() {
     if !sanlock_is_installed() {
         return;
@@ -50,6 +51,7 @@ fn the_gate_catches_each_mistake_and_passes_the_daemon_without_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_difference_is_reviewed_and_counts_as_accepted_until_it_changes() {
     if !sanlock_is_installed() {
         return;
@@ -80,6 +82,7 @@ fn a_difference_is_reviewed_and_counts_as_accepted_until_it_changes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_differing_conversation_is_explained_and_a_crash_cannot_be_accepted() {
     if !sanlock_is_installed() {
         return;
@@ -93,6 +96,7 @@ fn a_differing_conversation_is_explained_and_a_crash_cannot_be_accepted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_and_an_endless_loop_are_findings() {
     if !sanlock_is_installed() {
         return;
@@ -106,6 +110,7 @@ fn a_crash_and_an_endless_loop_are_findings() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_daemon_that_acts_otherwise_differs_and_refutes() {
     if !sanlock_is_installed() {
         return;

@@ -8,6 +8,7 @@ const SAFE: &str = "lvm-daemon-killed-in-a-request lvm-storage-lost lvm-storage-
     lvm-reset-of-the-services-safely lvm-migration-without-faults lvm-global-lock-moved";
 
 #[test]
+#[ignore = "slow"]
 fn classic_leases_have_the_split_brains_and_the_safe_procedures_of_the_guide() {
     if !sanlock_is_installed() {
         return;

@@ -52,6 +52,7 @@ fn copy_reworded(name: &str, folder: &Path, line_of_log: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_build_with_a_reworded_log_is_green_and_has_the_same_runs() {
     if !sanlock_is_installed() {
         return;

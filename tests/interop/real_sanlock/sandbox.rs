@@ -46,6 +46,7 @@ fn eventually(mut condition: impl FnMut() -> bool) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_left_however_the_program_ends() {
     if !sanlock_is_installed() {
         return;

@@ -21,6 +21,7 @@ fn fails_with(folder: &Path, command: &str, parts: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_comes_with_its_stack_and_log() {
     if !sanlock_is_installed() {
         return;

@@ -35,6 +35,7 @@ fn unpack_images() -> Vec<(String, Vec<u8>, String)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn it_agrees_with_sanlock_on_every_image() {
     let (mut hosts, mut resources) = (0, 0);
     for (name, bytes, dump) in GOLDEN.iter() {
@@ -115,6 +116,7 @@ fn records_in_use(disk: &Disk) -> Vec<(u64, u64)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_damage_to_a_record_in_use_goes_unnamed() {
     let images = GOLDEN.iter().map(|(name, bytes, _)| (name, look(bytes), bytes)).collect::<Vec<_>>();
     let images = images.iter().filter(|(_, disk, _)| !records_in_use(disk).is_empty()).collect::<Vec<_>>();

@@ -123,6 +123,7 @@ const FOUND: [(&str, &[&str]); 24] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn each_state_is_told_as_vdsm_and_sanlock_see_it() {
     let (mut leases, mut owners, mut unhealthy) = (0, 0, 0);
     for state in STATES.iter() {

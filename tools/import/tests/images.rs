@@ -68,6 +68,7 @@ impl Sink for Begun {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_begins_in_the_state_of_each_golden_image() {
     let mut entries =
         std::fs::read_dir(data().join("golden")).expect("it is there").map(|entry| entry.expect("one").path());

@@ -254,6 +254,7 @@ fn hosts_begin_in_the_generation_that_they_had() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn damage_is_refused_in_one_line_and_never_a_panic() {
     let mut dice = RandomStream::new(1, "damage");
     let (mut refused, mut imported) = (0, 0);

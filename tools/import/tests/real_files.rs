@@ -153,6 +153,7 @@ fn a_silent_host_is_kept_however_large_the_cluster() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn leases_beyond_the_limit_are_counted() {
     let mut status = "daemon n1\ns sd:1:/dev/sd/ids:0\n".to_owned();
     for machine in 0..5_001 {

@@ -6,6 +6,7 @@ use tune::length::Length;
 use tune::simulated::simulated;
 
 #[test]
+#[ignore = "slow"]
 fn an_outage_costs_the_lease_as_often_as_the_formula_says() {
     for io_timeout in sample([10.0, 15.0, 20.0, 25.0], 4) {
         let setting = Setting::new(io_timeout);
@@ -21,15 +22,20 @@ fn an_outage_costs_the_lease_as_often_as_the_formula_says() {
     }
 }
 
-#[test]
-#[ignore = "100,000 outages: cargo test --release -p leaselab-tune -- --ignored"]
-fn intervals_cover_the_formula_as_often_as_they_say() {
-    let (setting, length) = (Setting::new(10.0), Length::Lognormal { median: 8.0, sigma: 1.0 });
-    let truth = setting.kills(&length);
-    let covers = |repetition: &u64| {
-        let found = simulated(&setting, &length, repetition * 100..(repetition + 1) * 100, 2).expect("it can be run");
-        (found.share - truth).abs() <= found.within
-    };
-    let covered = (0..1_000).filter(covers).count();
-    assert!((930..=970).contains(&covered), "{covered} of 1000");
+mod on_request {
+    use super::*;
+
+    #[test]
+    #[ignore = "100,000 outages: cargo test --release -p leaselab-tune -- --ignored"]
+    fn intervals_cover_the_formula_as_often_as_they_say() {
+        let (setting, length) = (Setting::new(10.0), Length::Lognormal { median: 8.0, sigma: 1.0 });
+        let truth = setting.kills(&length);
+        let covers = |repetition: &u64| {
+            let found =
+                simulated(&setting, &length, repetition * 100..(repetition + 1) * 100, 2).expect("it can be run");
+            (found.share - truth).abs() <= found.within
+        };
+        let covered = (0..1_000).filter(covers).count();
+        assert!((930..=970).contains(&covered), "{covered} of 1000");
+    }
 }

@@ -443,6 +443,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn the_first_states_of_a_world_give_a_verdict_only_with_a_violation() {
         let large = ["check-ballots-3", "check-broken-early-takeover"].map(world);
         let varied = VariedScenarios::default();

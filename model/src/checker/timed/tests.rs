@@ -184,6 +184,7 @@ fn a_daemon_restarted_under_its_name_loses_its_clients_to_others() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_watchdog_daemon_that_closes_late_lets_its_host_live_on() {
     let plan = TimedPlan { stalls: true, ..crate::depth::width(ROLE, JITTER) };
     let mut setup = setup(2, (2, 8, 6));

@@ -278,6 +278,7 @@ fn compare_every_state(plan: BallotPlan, start: impl Fn(&Ballots) -> Row) -> usi
 const TORN: BallotPlan = BallotPlan { acquires: Some(2), late_writes: Some(1), torn_blocks: true, ..CALM };
 
 #[test]
+#[ignore = "slow"]
 fn canonical_states_stand_for_every_state_of_a_small_world() {
     assert_count(compare_every_state(TORN, Ballots::where_the_last_asks_once), expect!["52131"]);
 }
@@ -305,6 +306,7 @@ fn canonical_states_stand_for_every_state_of_a_small_world_with_sharers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn canonical_states_stand_for_every_state_if_a_read_fails_or_times_out() {
     let plan = BallotPlan { acquires: Some(2), errors: Some(1), ..CALM };
     let starts = [Ballots::where_the_last_asks_once, Ballots::where_another_decided];

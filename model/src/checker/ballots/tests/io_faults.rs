@@ -21,6 +21,7 @@ fn space(profile: Profile, [fault, happening]: [IoFault; 2], plan: BallotPlan) -
 }
 
 #[test]
+#[ignore = "slow"]
 fn searches_with_and_without_reductions_agree() {
     for fault in IoFault::ALL[1..]
         .iter()

@@ -106,6 +106,7 @@ fn all_alike(plan: TimedPlan, build: impl Fn(TimedPlan) -> Timed) -> (usize, usi
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_role_forgets_nothing_that_matters() {
     let (with, without) = alike_for_ever(setup(2, (1, 4, 2)), JITTER);
     assert!(with * 2 < without, "{with} of {without} states");
@@ -113,6 +114,7 @@ fn a_role_forgets_nothing_that_matters() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_pair_forgets_nothing_that_matters() {
     let (with, without) = alike_for_ever(setup(2, (1, 3, 2)), PAIR);
     assert!(with * 4 < without, "{with} of {without} states");
@@ -124,6 +126,7 @@ fn a_pair_forgets_nothing_that_matters() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn neither_does_the_daemon_of_today_nor_one_that_is_killed() {
     let mut old = setup(2, (1, 3, 2));
     for host in &mut old.hosts {

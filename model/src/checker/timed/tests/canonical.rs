@@ -199,6 +199,7 @@ fn raw_walks_agree_with_canonical_ones() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn whatever_a_canonical_state_stands_for_behaves_like_it() {
     for (name, space) in worlds() {
         for seed in 0..depth(2, 10) {

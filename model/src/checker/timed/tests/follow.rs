@@ -190,6 +190,7 @@ fn old() -> Setup {
 const PAIR: TimedPlan = TimedPlan { role: false, ..ROLE };
 
 #[test]
+#[ignore = "slow"]
 fn the_world_goes_wherever_clocks_in_step_go() {
     let stalls = TimedPlan { stalls: true, daemon_kills: true, ..ROLE };
     let late = TimedPlan { late_renewals: true, ..PAIR };
@@ -216,6 +217,7 @@ fn the_world_goes_wherever_clocks_in_step_go() {
 /// With jitter, the order of two clocks may change from one round to the next. Clocks of the world never do that, so
 /// the world cannot follow some of the walks. In all others, it must reach the same result.
 #[test]
+#[ignore = "slow"]
 fn the_world_goes_where_clocks_out_of_step_go_unless_they_change_places() {
     let jitter = TimedPlan { jitter: true, ..ROLE };
     let worlds = [
@@ -249,6 +251,7 @@ pub(super) fn breaks(name: &str, space: &Timed, wrong: Property) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_breaks_a_world_breaks_the_simulators_world() {
     let jitter = TimedPlan { jitter: true, ..ROLE };
     let mut hasty = super::impatient();

@@ -45,6 +45,7 @@ fn the_other_host_does_the_same_and_the_state_is_the_same() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn verdicts_are_the_same_without_it_and_the_states_half_as_many() {
     let timeouts = (1, 3, crate::depth::depth(1, 2));
     let hosts = || Arc::new(setup(2, timeouts));
@@ -84,6 +85,7 @@ fn verdict(setup: &Setup, plan: TimedPlan) -> Option<Finding> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_reduction_changes_a_verdict() {
     let mut late = setup(2, (2, 8, 6));
     late.hosts[0].device = Device::Late { percent: 150 };
