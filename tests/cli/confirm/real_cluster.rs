@@ -1,5 +1,5 @@
 //! Tests `confirm --cluster`, and holds the simulator, the procedures and the findings to the recorded runs of
-//! emulated hosts in `real/cluster/records`. Only the test `on_request`s start guests.
+//! emulated hosts in `real/cluster/records`. Only the tests in `on_request` start guests.
 
 use crate::support::{
     LEASELAB, assert_misuse, command, folder, is_deep, is_wide, json, leaselab, leaselab_in, printed, read, root,
