@@ -103,7 +103,7 @@ fn a_panic_in_an_invariant_has_its_message_and_location() {
 #[ignore = "slow"]
 fn a_violation_after_an_accepted_one_counts_and_is_recorded() {
     let mut has_split = false;
-    let gate = Gate::new(["examples/three-faults.toml"]).profile(ProfileName::Sanlock385).set("io_timeout=10");
+    let gate = Gate::new(["../examples/three-faults.toml"]).profile(ProfileName::Sanlock385).set("io_timeout=10");
     let report = gate.invariant("calm after a split", move |view| {
         has_split |= view.owners("R1").len() > 1;
         !has_split || view.owners("R1").len() > 1

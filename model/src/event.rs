@@ -361,7 +361,7 @@ pub trait Sink {
             Remark::Healing(at) => self.healing(at),
             Remark::StoppedOnPurpose(at, vm) => self.stopped_on_purpose(at, vm),
             Remark::Excused(excused) => self.excused(excused),
-            Remark::ToldToStart(..) | Remark::StartCancelled(..) => {}
+            Remark::ToldToStart(..) | Remark::StartCancelled(..) | Remark::EndsByItself(..) => {}
         }
     }
 
@@ -382,6 +382,8 @@ pub enum Remark<'a> {
     /// A person shuts a VM down or suspends it. Its events are those of a crash or a pause, so a replay of actions
     /// lacks this remark.
     StoppedOnPurpose(Instant, Process),
+    /// A VM's process on a host is to end because it has crashed or was shut down. Its events are those of a kill.
+    EndsByItself(Host, Process),
     /// What the checks have not judged, at the end of a run or a replay.
     Excused(&'a Excused),
     /// A person orders the start of a VM or a volume that no host has. The order need not lead to any event. The

@@ -190,6 +190,11 @@ impl HarmMeter {
         self.end_downtime(at, Protected::Machine(vm));
     }
 
+    /// Notes that a VM's process has crashed or was shut down, so that its end is no kill.
+    pub fn ends_by_itself(&mut self, host: Host, vm: Process) {
+        self.guests.remove(&(host, vm));
+    }
+
     /// Notes that a person orders the start of a VM or a volume that no host has. It is down from now on.
     pub fn told_to_start(&mut self, at: Instant, it: Protected, host: Host) {
         if !self.is_closed {

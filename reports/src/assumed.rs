@@ -2,6 +2,7 @@
 
 use scenarios::origin::is_of_user;
 use scenarios::{Fault, Mount, ProfileName, Scenario, StorageKind, moments};
+use scenarios::{Product, Resume, can_fail_vm};
 
 /// The watchdog timeout of sanlock 3.8.5 is a constant, in seconds.
 const FIXED_WATCHDOG: u64 = 60;
@@ -13,7 +14,17 @@ pub(crate) fn warnings(scenario: &Scenario, profile: ProfileName) -> Vec<String>
     let one_host = "Warning: the cluster has one host, so a split brain between hosts was not tested.";
     let one_host = (scenario.hosts.len() == 1).then(|| one_host.to_owned());
     let of_nfs = (0..scenario.storages.len()).find_map(|storage| of_nfs_3(scenario, storage));
-    [one_host, of_watchdog(scenario, profile), of_nfs].into_iter().flatten().collect()
+    [one_host, of_watchdog(scenario, profile), of_nfs, of_libvirt(scenario)].into_iter().flatten().collect()
+}
+
+/// `None` unless an I/O error can pause a VM that the simulated vdsm then resumes.
+fn of_libvirt(scenario: &Scenario) -> Option<String> {
+    let resumes = scenario.vms.iter().any(|vm| vm.lease.is_some() || vm.resume != Resume::Leave);
+    (scenario.product() == Some(Product::Libvirt) && resumes && can_fail_vm(scenario)).then(|| {
+        "Warning: these runs assume that someone resumes a paused VM as soon as its storage is back. Plain libvirt leaves \
+         it paused after an I/O error, so that takes a script with `virsh resume`."
+            .to_owned()
+    })
 }
 
 fn of_watchdog(scenario: &Scenario, profile: ProfileName) -> Option<String> {

@@ -212,10 +212,10 @@ impl HarmIn {
     }
 }
 
-/// Returns a line for each of the worst results that did harm and broke no rule, and one that counts the others.
+/// Returns a line for each of the worst of these results that did harm, and one that counts the others.
 pub fn lines<'a>(all: &[HarmIn], judged: impl IntoIterator<Item = &'a CheckResult>) -> Vec<String> {
     const NAMED: usize = 3;
-    let held = judged.into_iter().filter(|judged| judged.property.is_none()).collect::<Vec<_>>();
+    let held = judged.into_iter().collect::<Vec<_>>();
     let mut harmed = Vec::new();
     // Files in two folders can have one name, and each has its own harm.
     for harm in all {

@@ -5,12 +5,14 @@
 
 use crate::account::{Rule, Severity, rule};
 use crate::proof::partial;
+use crate::results::ViolatedProperty;
 use crate::results::{CampaignVerdict, CheckResult, Expectation, WitnessAdvice};
 use crate::verdict::has_user_failure;
 use lease_core::printable::shown;
 use model::external::External;
 use model::history::Property;
 use scenarios::ProfileName;
+use scenarios::acceptance::is_lesser;
 use text::number::{counted, grouped};
 
 /// The headline of a run or a conversation that a real program has ended by failing.
@@ -202,6 +204,7 @@ pub fn explanation(judged: &CheckResult) -> String {
     let expected = match (judged.standing, &judged.expected_properties[..]) {
         (Expectation::Undecided, _) => return judged.why.clone(),
         (Expectation::Expected, named) if named.contains(&first_property) => "as expected".to_owned(),
+        (Expectation::Expected, _) if is_only_counted(judged) => "which the file only counts".to_owned(),
         (Expectation::Expected, named) if judged.searched.is_some() => {
             format!("which underlies the expected {}", named.join(", "))
         }
@@ -334,7 +337,7 @@ pub fn what_can_happen(property: Property) -> String {
 pub fn expectation_line(judged: &CheckResult) -> &'static str {
     if fails_with_other_seeds(judged) {
         "This seed passes, but the scenario expects other seeds to fail.\n"
-    } else if judged.property.is_some() && judged.standing == Expectation::Expected {
+    } else if judged.property.is_some() && judged.standing == Expectation::Expected && !is_only_counted(judged) {
         match judged.expected_properties.iter().any(|id| judged.property.as_deref() == Some(id)) {
             true => "The scenario accepts this failure under [expect], so it counts as exit status 0.\n",
             false => {
@@ -345,6 +348,15 @@ pub fn expectation_line(judged: &CheckResult) -> &'static str {
     } else {
         ""
     }
+}
+
+/// Whether a passing result describes a lesser violation that no entry of `[expect]` accounts for.
+fn is_only_counted(judged: &CheckResult) -> bool {
+    let is_alone =
+        |found: &ViolatedProperty| Some(&found.property) == judged.property.as_ref() && found.after.is_none();
+    judged.property.as_deref().and_then(Property::from_id).is_some_and(is_lesser)
+        && judged.violations.iter().any(is_alone)
+        && !judged.expected_properties.iter().any(|id| judged.property.as_deref() == Some(id))
 }
 
 /// Whether a single run has held in a scenario that expects a violation of some seed.

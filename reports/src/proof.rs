@@ -9,7 +9,10 @@ mod words;
 #[doc(hidden)]
 pub use ballot::{BallotReport, BallotResult};
 #[doc(hidden)]
-pub use derived::{BeyondFile, Derivation, Relation, WorldExtent, WorldSearch};
+pub use derived::{BeyondFile, Derivation, Relation, Simulated, WorldExtent, WorldSearch};
+
+#[doc(hidden)]
+pub use partial::leave_open;
 
 use crate::account::rule;
 use crate::results::{CampaignVerdict, CheckResult};

@@ -11,7 +11,8 @@ pub(crate) mod serial;
 #[doc(hidden)]
 pub use crate::released::results::*;
 pub use counts::{Counts, FAIR_SEEDS, Happened, OneSeed, UnfiredFault, coverage_marks, list, never_fired};
-pub(crate) use judging::expected_result;
+#[doc(hidden)]
+pub use judging::expected_result;
 pub use judging::{CampaignEvidence, Extent};
 
 use crate::account::rule;

@@ -23,9 +23,8 @@ pub struct TestedIn {
 impl TestedIn {
     /// `None`: there are no runs to speak of, as after a guided search.
     pub fn new(judged: &CheckResult, scenario: &Scenario, tested: &Tested) -> Option<TestedIn> {
-        // A violation has ended its run, and says enough about the faults.
         let mut warnings =
-            if judged.property.is_some() { scenario.without_effect() } else { tested.warnings(scenario) };
+            if has_ended_early(judged, tested) { scenario.without_effect() } else { tested.warnings(scenario) };
         warnings.extend(caveats(judged, scenario, tested));
         let (scenario, profile) = (judged.scenario.clone(), judged.profile.to_owned());
         tested.has_runs().then(|| TestedIn { scenario, profile, tested: tested.clone(), warnings })
@@ -40,6 +39,11 @@ impl TestedIn {
     }
 }
 
+/// Whether a violation has ended the runs of a result, so that they say little about the faults and their harm.
+pub fn has_ended_early(judged: &CheckResult, tested: &Tested) -> bool {
+    judged.property.is_some() && (tested.accepted.is_none() || judged.standing == Expectation::Unexpected)
+}
+
 /// Returns the warnings about unsafe settings and, if a campaign has passed, about what that rests on.
 pub fn caveats(judged: &CheckResult, scenario: &Scenario, tested: &Tested) -> Vec<String> {
     let Ok(profile) = judged.profile.parse() else { return Vec::new() };
@@ -52,6 +56,11 @@ pub fn caveats(judged: &CheckResult, scenario: &Scenario, tested: &Tested) -> Ve
         }
     }
     warnings
+}
+
+/// Returns the warnings about a file that need no runs: its unsafe settings, and what a pass would rest on.
+pub fn conditions(scenario: &Scenario, profile: ProfileName) -> impl Iterator<Item = String> {
+    unsafe_settings(scenario, profile).into_iter().chain(assumed::warnings(scenario, profile))
 }
 
 /// Returns a warning if a user's file has timeouts with which its release of sanlock can give a lease two owners without

@@ -40,6 +40,8 @@ pub struct CampaignFacts<'a> {
     /// Whether the budget was spent before any of the seeds that were to follow the witnesses.
     pub has_only_witnesses: bool,
     pub(crate) gaps: Gaps,
+    /// Whether the runs went on past their accepted violations, so that each fault had its chance.
+    pub(crate) has_whole_runs: bool,
     /// Whether the file names its profile.
     pub(crate) names_profile: bool,
     pub(crate) acceptance: Acceptance,
@@ -53,6 +55,7 @@ impl<'a> CampaignFacts<'a> {
         CampaignFacts {
             sanlock: scenario.external.as_ref().map(|real| real.0.name().to_owned()),
             gaps: Gaps::of(scenario, tested),
+            has_whole_runs: tested.is_some_and(|tested| tested.accepted.is_some()),
             names_profile: scenario.profile.is_some(),
             acceptance: campaign.profile.parse().map(|profile| Acceptance::of(scenario, profile)).unwrap_or_default(),
             ..CampaignFacts::without_file(campaign)
@@ -69,9 +72,17 @@ impl<'a> CampaignFacts<'a> {
             further: Vec::new(),
             has_only_witnesses: false,
             gaps,
+            has_whole_runs: false,
             names_profile: false,
             acceptance: Acceptance::default(),
             refused: Vec::new(),
+        }
+    }
+
+    /// Notes the limits that other runs have left undecided, unless these runs show that themselves.
+    pub fn add_doubts(&mut self, others: &Gaps) {
+        if self.gaps.doubts.is_empty() {
+            self.gaps.doubts.clone_from(&others.doubts);
         }
     }
 

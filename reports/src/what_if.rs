@@ -328,12 +328,12 @@ impl Column {
         let verdict = moments::has_limits(original).then(|| verdict_of(judgement.ruling_with(has_failed, &gaps)));
         let gate_has_split_brain =
             judgement.failure.and_then(|it| it.property).is_some_and(|it| it.rule().is_split_brain);
-        Column { verdict, gate: gate.map(|it| verdict_of(it.ruling())), gate_has_split_brain, ..self }
+        Column { verdict, gate: gate.map(|it| verdict_of(it.ruling_of_gate())), gate_has_split_brain, ..self }
     }
 
     /// The gate's verdict counts only if the file has limits.
     fn passes_gate(&self) -> bool {
-        self.verdict.is_none() || self.gate == Some(CampaignVerdict::Holds)
+        self.verdict.is_none() || matches!(self.gate, Some(CampaignVerdict::Holds | CampaignVerdict::Undecided))
     }
 
     /// Returns its measures of split brain, the weightiest first.

@@ -39,7 +39,7 @@ impl BehaviourOptions {
             return Ok(scenario);
         }
         let behaviours = Behaviours { with: self.with.clone(), without: self.without.clone() };
-        scenario.with_behaviours(&behaviours).map_err(Misuse::new)
+        Ok(scenario.with_behaviours(&behaviours).map_err(Misuse::new)?.with_lines_of(&scenario))
     }
 
     pub(crate) fn are_given(&self) -> bool {

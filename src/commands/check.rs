@@ -224,7 +224,7 @@ impl Changes {
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
     let changes = Changes::of(arguments)?;
     let (worlds, skipped) = select_worlds(arguments)?;
-    let worlds = arguments.settings.given().apply(worlds)?;
+    let worlds = arguments.settings.given().apply(worlds, arguments.profile)?;
     if arguments.settings.given().value().is_some() && worlds.iter().any(|world| world.check.is_some()) {
         screen.warn(harness::internal::input::settings::GivenSettings::UNUSED);
     }

@@ -57,6 +57,9 @@ pub(crate) struct Arguments {
     /// Test each named scenario and trace under this profile alone: sanlock_3_8_5, sanlock_5_1, hardened or without_leases
     #[arg(long, value_name = "P", value_parser = str::parse::<ProfileName>, requires = "scenarios", conflicts_with_all = ["sanlock", "baseline"])]
     profile: Option<ProfileName>,
+    /// Check only this invariant in the named scenarios, such as I-EX (no two owners). Traces are not affected
+    #[arg(long, value_name = "PROPERTY", value_parser = crate::arguments::property, requires = "scenarios", conflicts_with_all = ["sanlock", "baseline"])]
+    property: Option<model::history::Property>,
     /// Also model-check each named scenario that has no `[check]` part, as `leaselab check FILE` does
     #[arg(long, requires = "scenarios", conflicts_with = "sanlock")]
     derive_worlds: bool,
@@ -106,6 +109,7 @@ impl Arguments {
             // The catalogue states its results for the usual seeds.
             first_seed: self.first_seed.filter(|_| !self.is_catalogue()).unwrap_or(0),
             blind: self.blind,
+            property: self.property,
             fail_fast: self.fail_fast,
             #[cfg(feature = "mutants")]
             mutant: self.mutant,

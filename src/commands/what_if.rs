@@ -329,7 +329,8 @@ impl<'a> Work<'a> {
             (Experiment::of(variant, profile), if draws_moment { RunKind::Moved } else { RunKind::Plain });
         let runs = experiment.sample(kind, start..end, runner, measure);
         let logged = experiment.sample(RunKind::Plain, logged_seeds, runner, measure);
-        let gate = self.gated(settings).map(|it| it.judge(arguments.seeds.clone().unwrap_or(0..GATED_SEEDS), runner));
+        let gate =
+            self.gated(settings).map(|it| it.judge_as_gate(arguments.seeds.clone().unwrap_or(0..GATED_SEEDS), runner));
         if interrupt::interrupted() {
             return Err(Stop::Interrupted);
         }

@@ -6,6 +6,7 @@
 mod depth;
 mod optional;
 pub(crate) mod own_file;
+pub(crate) mod users_file;
 
 #[allow(unused_imports)]
 pub(crate) use depth::{depth, is_deep, is_wide, sample, width};
@@ -30,6 +31,17 @@ pub(crate) fn folder(name: &str) -> PathBuf {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     let _ = std::fs::remove_dir_all(&folder);
     std::fs::create_dir_all(&folder).expect("the folder can be made");
+    folder
+}
+
+/// Returns a new folder with a copy of each file in a folder of `tests/data/cases`.
+pub(crate) fn cases(test: &str, group: &str) -> PathBuf {
+    let folder = folder(test);
+    for file in root().join("tests/data/cases").join(group).read_dir().unwrap().map(|entry| entry.unwrap().path()) {
+        if file.is_file() {
+            std::fs::copy(&file, folder.join(file.file_name().unwrap())).unwrap();
+        }
+    }
     folder
 }
 

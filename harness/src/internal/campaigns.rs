@@ -25,6 +25,7 @@ use scenarios::{
     Campaign, Case, Expected, Outcome, Policy, ProfileName, Route, RunReport, SEARCHED, Scenario, Study, Summary,
     Tested, Unrepeatable, Verdict, Witness, hard_cases,
 };
+use scenarios::{FailedRun, Gaps, LAST_PROPERTY, RunKind, UserFailure};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Range;
@@ -282,6 +283,58 @@ pub fn run_one<'a>(
     (series.judge(options, supervisor), outcome)
 }
 
+/// Repeats a run that an experiment has found to fail, to get its result. The ruling is that of the experiment.
+pub(crate) fn describe_failure<'a>(
+    subject: Subject<'a>,
+    failure: &FailedRun,
+    options: &CampaignOptions,
+    supervisor: &dyn Supervisor,
+) -> Judged<'a> {
+    let property = match failure.run.kind {
+        // The run may have gone past violations at which this one would stop.
+        _ if UserFailure::of(&failure.what).is_some() => Some(LAST_PROPERTY),
+        RunKind::Moved => options.property,
+        _ => failure.property,
+    };
+    let options = CampaignOptions { property, policy: Policy::AsWritten, ..options.clone() };
+    rerun(subject, failure.run.seed, &options, supervisor, |facts| match facts.campaign.breaches.first() {
+        Some(found) => facts.refuse(found.clone()),
+        None if supervisor.may_begin() => {
+            let what = format!("seed {} has failed ({}), but not when it was rerun", failure.run.seed, failure.what);
+            facts.campaign.unrepeatable.get_or_insert(what);
+        }
+        None => {}
+    })
+}
+
+/// Like [`describe_failure`], for a run that has left a limit undecided.
+pub(crate) fn describe_doubt<'a>(
+    subject: Subject<'a>,
+    seed: u64,
+    gaps: &Gaps,
+    options: &CampaignOptions,
+    supervisor: &dyn Supervisor,
+) -> Judged<'a> {
+    rerun(subject, seed, options, supervisor, |facts| facts.add_doubts(gaps))
+}
+
+fn rerun<'a>(
+    subject: Subject<'a>,
+    seed: u64,
+    options: &CampaignOptions,
+    supervisor: &dyn Supervisor,
+    add_ruling: impl FnOnce(&mut CampaignFacts<'a>),
+) -> Judged<'a> {
+    let options = CampaignOptions { seeds: Seeds::Range(seed..seed + 1), ..options.clone() };
+    let mut judged = run(&[subject], &options, supervisor).remove(0);
+    let facts = judged.facts.as_mut().expect("a campaign has its facts");
+    // A search has chosen the seed, so it is no sample.
+    facts.campaign.extent = Extent::OneSeed;
+    add_ruling(facts);
+    judged.result = facts.judge();
+    judged
+}
+
 /// Describes the violation of a run for the results. `seeds` seeds of its campaign violate that property.
 pub fn violated_property(outcome: &Outcome, seeds: u64) -> ViolatedProperty {
     ViolatedProperty {
@@ -314,7 +367,7 @@ impl<'a> GrowingCampaign<'a> {
 
     /// Runs the witnesses of the violations that the scenario expects. They are seeds of the engine.
     pub(crate) fn check_witnesses(&mut self, supervisor: &dyn Supervisor) {
-        if self.series.subject.scenario.external.is_none() {
+        if self.series.subject.scenario.external.is_none() && self.options.property.is_none() {
             self.series.check_witnesses(&self.options, supervisor);
         }
     }
@@ -508,7 +561,9 @@ impl<'a> Series<'a> {
         let keep_going = &|| keep_going() && budget.may_go_on(supervisor);
         let study =
             Study::of(&campaign).generated(options.generated).guided(options.guided).guided_past(options.guided_past);
-        let study = study.past_expected(options.property.is_none() && subject.goes_past_expected());
+        let study = study.past_expected(
+            subject.goes_past_expected() && (options.property.is_none() || options.policy == Policy::OneInvariant),
+        );
         let done = study.may_begin(keep_going).go_on(&go_on).run(&mut |report| {
             self.add_run(report, options, supervisor);
         });

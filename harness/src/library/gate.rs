@@ -153,7 +153,8 @@ impl Gate {
         let unchecked = unchecked.iter().map(|name| format!("No run has checked the invariant \"{name}\"."));
 
         let watch = self.invariants.leaked();
-        let scenarios = settings.apply(scenarios)?.into_iter().map(|scenario| with_invariants(scenario, watch));
+        let scenarios =
+            settings.apply(scenarios, self.profile)?.into_iter().map(|scenario| with_invariants(scenario, watch));
         let named = Selection::named(scenarios.collect(), self.depth).under(self.profile)?;
         let (selection, canary) = (
             Selection { has_settings: invocation.settings.is_some(), derives_worlds: self.derives_worlds, ..named },

@@ -8,6 +8,7 @@ use crate::internal::cores;
 use crate::internal::gate::checked::GateCheck;
 use crate::internal::gate::findings::Findings;
 use crate::internal::input::selection::{self, Kind};
+use crate::internal::input::settings::GivenSettings;
 use crate::internal::invocation::Invocation;
 use crate::internal::misuse::Misuse;
 use crate::internal::supervisor::Unattended;
@@ -89,6 +90,7 @@ impl ModelCheck {
         let (options, mut findings) = (SearchOptions::of_check(self.jobs, self.max_bytes), Findings::default());
         let mut warnings: Vec<_> =
             selection::remarks(&worlds).chain(selection::left_out(&given.words, &worlds)).collect();
+        let worlds = GivenSettings { set: Vec::new() }.apply(worlds, self.profile)?;
         let subjects = worlds.iter().map(|it| FileSubject::new(it, self.profile.unwrap_or_else(|| it.usual_profile())));
         // If no file has a world, the first search says why.
         let has_world = subjects.clone().any(|subject| subject.without_worlds().is_none());

@@ -14,6 +14,7 @@ use reports::account::Account;
 use reports::outcome::OWN_FAILURE;
 use scenario_run::invariants::Invariants;
 use scenario_run::{panics, user_failure};
+use scenarios::Exposure;
 use scenarios::origin::{invariants, with_invariants};
 use scenarios::{Case, ProfileName, Scenario, Trace, Verdict, drive};
 use std::ops::Range;
@@ -134,13 +135,27 @@ impl Sim {
     ///
     /// If the scenario, a setting or the name of an invariant is invalid. And at the first run in which an invariant is violated, or
     /// `test` panics or returns an error. The trace of that run is written to the folder `target/leaselab`, and for a violation a
-    /// shrunk one, too.
+    /// shrunk one, too. Finally, if each run has reached the end of the scenario, and one of its events has happened in none.
     pub fn run(&self, mut test: impl FnMut(&mut Cluster<'_>) -> Result<(), Error>) -> Result<(), Error> {
+        self.run_dyn(&mut test).map(drop)
+    }
+
+    /// Like [`run`](Sim::run), and returns what the runs did not test or use: a random fault that was never drawn, a setting
+    /// without effect, and the other warnings of `leaselab simulate`.
+    ///
+    /// # Errors
+    ///
+    /// As `run`.
+    pub fn run_with_warnings(
+        &self,
+        mut test: impl FnMut(&mut Cluster<'_>) -> Result<(), Error>,
+    ) -> Result<Vec<String>, Error> {
         self.run_dyn(&mut test)
     }
 
-    fn run_dyn(&self, test: &mut dyn FnMut(&mut Cluster<'_>) -> Result<(), Error>) -> Result<(), Error> {
+    fn run_dyn(&self, test: &mut dyn FnMut(&mut Cluster<'_>) -> Result<(), Error>) -> Result<Vec<String>, Error> {
         let (scenario, profile) = super::with_own_stack(|| self.prepare()).map_err(Error::of_misuse)?;
+        let (mut exposure, mut have_all_ended) = (Exposure::default(), true);
         for seed in self.seeds.clone() {
             let failure = drive(&Case::new(&scenario, profile, seed), |run| {
                 let mut cluster = Cluster::new(run, seed);
@@ -157,7 +172,11 @@ impl Sim {
                     {
                         failed("returned without advancing time. To run the whole scenario, call run_to_end".to_owned())
                     }
-                    (None, Ok(Ok(()))) => return None,
+                    (None, Ok(Ok(()))) => {
+                        have_all_ended &= run.driver.run().verdict.is_some();
+                        exposure.add(&scenario, &run.driver.into_report());
+                        return None;
+                    }
                 };
                 Some((run.trace(&verdict), verdict))
             });
@@ -165,7 +184,18 @@ impl Sim {
                 return Err(Error::of_run(super::with_own_stack(|| self.describe(trace, &verdict, &scenario))));
             }
         }
-        Ok(())
+        if let Some(event) = exposure.missing_events(&scenario).next().filter(|_| have_all_ended) {
+            return Err(Error::of_misuse(Misuse::new(format_args!(
+                "{}:{}: expected the event {} to happen in some run, found that it never did. Check its time against [run] duration",
+                scenario.file, event.line, event.word
+            ))));
+        }
+        let gaps = exposure.gaps(&scenario);
+        let never = gaps.never_happened.iter().map(|what| format!("Not tested: {what} never happened."));
+        let doubts = gaps.doubts.iter().map(|(doubt, _)| format!("Not fully tested: {doubt}."));
+        let warnings =
+            never.chain(doubts).chain(gaps.ignored.iter().cloned()).chain(exposure.tested.warnings(&scenario));
+        Ok(warnings.chain(reports::tested::conditions(&scenario, profile)).collect())
     }
 
     fn prepare(&self) -> Result<(Scenario, ProfileName), Misuse> {
@@ -185,7 +215,9 @@ impl Sim {
             if given.words.is_empty() { given.in_memory } else { selection::read(&given.words, Kind::Any)? };
         let [scenario] = <[Scenario; 1]>::try_from(scenarios)
             .map_err(|all| Misuse::new(format_args!("expected one scenario, found {}", all.len())))?;
-        let scenario = GivenSettings::parse(&self.settings)?.apply(vec![Kind::Stories.require(scenario)?])?.remove(0);
+        let scenario = GivenSettings::parse(&self.settings)?
+            .apply(vec![Kind::Stories.require(scenario)?], self.profile)?
+            .remove(0);
         let profile = self.profile.unwrap_or_else(|| scenario.usual_profile());
         selection::require_profile(&scenario, profile)?;
         Ok((with_invariants(scenario, self.invariants.leaked()), profile))

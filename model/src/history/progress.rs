@@ -29,6 +29,11 @@ const LOOK: Span = Span::from_millis(1_100);
 /// How much longer than a second the interval between two such checks is.
 const DRIFT: Span = Span::from_millis(2);
 
+/// Returns how late the check of a worker can be that has checked once a second for so long.
+fn drift(waited: Span) -> Span {
+    Span::from_micros(waited.micros() / Span::SECOND.micros() * DRIFT.micros())
+}
+
 /// Checks that a join, a lockspace or a daemon has ended in time after the order to do so. Call this before the ledger
 /// follows the event.
 pub(super) fn check_leaves_in_time(at: Instant, event: &Event, ledger: &Ledger, facts: &Facts<'_>) -> Verdict {
@@ -75,8 +80,12 @@ fn check_removal_answered(at: Instant, host: Host, name: &Name, ledger: &Ledger,
     let parameters = &facts.setup.hosts[usize::from(host.0)].config.parameters;
     let join_seconds =
         parameters.failure_age * instance.io_timeout + parameters.watchdog_fire_timeout + 6 * instance.io_timeout;
-    let first_worker = Span::from_micros(LOOK.micros() + join_seconds * DRIFT.micros());
-    let bound = if join_failed { SOON.plus(first_worker) } else { SOON };
+    let first_worker = LOOK.plus(drift(Span::from_secs(join_seconds)));
+    let is_removal =
+        |asked: &&PendingRequest| matches!(&asked.request, Request::RemLockspace { name: of, .. } if of.same(name));
+    let waited = ledger.host(host).requests.iter().filter(is_removal).map(|asked| at.micros_since(asked.at)).max();
+    let own = SOON.plus(drift(Span::from_micros(waited.unwrap_or(0))));
+    let bound = if join_failed { own.plus(first_worker) } else { own };
     check_time_since_order(at, host, instance.ended, bound, "to say that it has left", facts)
 }
 
@@ -95,7 +104,9 @@ fn check_shutdown_answered(at: Instant, host: Host, ledger: &Ledger, facts: &Fac
     // A daemon without instances has no I/O to wait for, and no `last_end`, so nothing is checked.
     let longest_io_timeout = instances.iter().map(|instance| instance.io_timeout).max().unwrap_or(0);
     let last_end = instances.iter().map(|instance| instance.ended).max().flatten();
-    let bound = SOON.plus(Span::from_secs(3 * longest_io_timeout));
+    // A worker may have waited for a removal ever since its order.
+    let leaving = instances.iter().filter_map(|instance| Some(instance.ended?.since(instance.removal?))).max();
+    let bound = SOON.plus(Span::from_secs(3 * longest_io_timeout)).plus(drift(leaving.unwrap_or_default()));
     let is_shutdown = |asked: &PendingRequest| matches!(asked.request, Request::Shutdown { wait: true, .. });
     let asked = ledger.host(host).requests.iter().find(|asked| is_shutdown(asked));
     let was_asked_long_ago = asked.is_some_and(|asked| at.micros_since(asked.at) > bound.micros());

@@ -146,7 +146,7 @@ impl ChecksPage<'_> {
                 title_of(worst)
             ));
         }
-        lead.extend(reports::harm::lines(self.harm, self.judged));
+        lead.extend(reports::harm::lines(self.harm, self.judged.iter().filter(|judged| judged.property.is_none())));
         lead.extend(outcome::never_happened_in_each(self.judged));
         lead.push("A verdict is the result of one scenario with one version of sanlock.".to_owned());
         lead

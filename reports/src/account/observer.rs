@@ -11,6 +11,7 @@ use super::spans::{Span, Spans, State};
 use super::stranded::TotalOutages;
 use super::{Clock, Names, SECOND, Subject};
 use lease_core::api::EngineEvent;
+use model::Remark;
 use model::excuse::Excused;
 use model::harm::{HarmMeter, RunHarm};
 use model::setup::Host;
@@ -212,6 +213,15 @@ impl Sink for Observer<'_> {
         }
         self.meter.follow(at, event, self.names.0);
         self.spans.event(at, event, self.names);
+    }
+
+    fn remark(&mut self, remark: Remark<'_>) {
+        match remark {
+            Remark::Healing(at) => self.healing(at),
+            Remark::Excused(excused) => self.excused(excused),
+            Remark::EndsByItself(host, vm) => self.meter.ends_by_itself(host, vm),
+            _ => {}
+        }
     }
 
     fn healing(&mut self, at: Instant) {

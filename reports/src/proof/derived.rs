@@ -150,6 +150,27 @@ impl BeyondFile {
     }
 }
 
+/// The simulation of the whole file that follows its worlds.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Simulated {
+    pub seeds: u64,
+    /// The seed that has failed. The verdict is then about its run, and not about a world.
+    pub seed: Option<u64>,
+    /// The accepted bugs that were fixed in that run.
+    pub fixes: Vec<&'static str>,
+}
+
+impl Simulated {
+    pub fn without_failure(seeds: u64) -> Simulated {
+        Simulated { seeds, seed: None, fixes: Vec::new() }
+    }
+
+    pub fn with_failure(seeds: u64, seed: u64, fixes: Vec<&'static str>) -> Simulated {
+        Simulated { seeds, seed: Some(seed), fixes }
+    }
+}
+
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct Derivation {
@@ -163,6 +184,10 @@ pub struct Derivation {
     pub misses_all_faults: bool,
     /// What the path to the violation has and the file does not allow. `None`: there is no path, or that is unknown.
     pub path_needs: Option<Vec<String>>,
+    /// The delays in that path that stand for other faults of the file, such as errors.
+    pub stand_ins: Vec<String>,
+    /// `None`: a world has settled the verdict, or the runs were stopped.
+    pub simulated: Option<Simulated>,
     pub beyond_file: Option<BeyondFile>,
     /// The ids of the rules whose violation the file expects, and no search has found.
     pub not_found: Vec<&'static str>,
@@ -179,6 +204,11 @@ pub struct Derivation {
 }
 
 impl Derivation {
+    /// Returns the simulation if it has found the violation.
+    pub fn failed_simulation(&self) -> Option<&Simulated> {
+        self.simulated.as_ref().filter(|it| it.seed.is_some())
+    }
+
     pub fn deciding_kind(&self) -> WorldKind {
         self.searches[self.deciding].shape.kind()
     }
@@ -200,12 +230,19 @@ impl Derivation {
             invariants.extend((!invariants.contains(id)).then_some(*id));
         }
         let _ = writeln!(text, "Invariants checked: {}.", invariants.join(", "));
+        if let Some(Simulated { seeds, seed: None, .. }) = self.simulated {
+            let _ = writeln!(text, "{seeds} simulated runs of the whole file had no unexpected split brain.");
+        }
         text
     }
 
     /// Says whether the simulator can draw the counterexample from the file.
     pub(super) fn path_line(&self) -> String {
-        match self.path_needs.as_deref() {
+        match self.path_needs.as_deref().filter(|_| self.failed_simulation().is_none()) {
+            Some([]) if !self.stand_ins.is_empty() => format!(
+                "The counterexample has {}. That stands for the file's faults that keep a host from renewing for so long.\n",
+                self.stand_ins.join(" and ")
+            ),
             Some([]) => {
                 "The counterexample stays within the file's fault types and I/O delays. But it picks the host and \
                  time of each fault and request, so `simulate` may rarely or never hit it.\n"
@@ -229,6 +266,10 @@ impl Derivation {
                 ""
             };
             let _ = writeln!(text, "Not searched: {}.{none}", self.not_searched.join(", "));
+        }
+        if let Some(Simulated { seed: Some(seed), fixes, .. }) = &self.simulated {
+            let fixed = if fixes.is_empty() { "" } else { ", although the accepted bugs were fixed" };
+            return format!("The simulator found this with seed {seed}{fixed}. No world has it.\n{text}");
         }
         let causes = self
             .expected_causes

@@ -29,12 +29,22 @@ impl BallotReport {
         if has_passed {
             return ruling;
         }
-        judged.standing = standing(Ruling::Unfinished);
-        if judged.property.is_none() {
-            judged.verdict = CampaignVerdict::Undecided;
-        }
+        make_undecided(judged);
         Ruling::Unfinished
     }
+}
+
+fn make_undecided(judged: &mut CheckResult) {
+    judged.standing = standing(Ruling::Unfinished);
+    if judged.property.is_none() {
+        judged.verdict = CampaignVerdict::Undecided;
+    }
+}
+
+/// Notes that work which had to follow a passing search was stopped.
+pub fn leave_open(judged: &mut CheckResult, why: &str) {
+    make_undecided(judged);
+    let _ = write!(judged.why, "; {why}");
 }
 
 impl Derivation {

@@ -90,8 +90,9 @@ impl CampaignFacts<'_> {
             (Extent::OneSeed | Extent::Witnesses, _) | (_, 0) => None,
             (_, seeds) => Some(Share::of(campaign.breaches.iter().map(|breach| breach.seeds).sum(), seeds)),
         };
-        let mut gaps = self.gaps.clone();
-        if campaign.breaches.is_empty() {
+        let (mut gaps, violations) = (self.gaps.clone(), self.violations());
+        // A violation that has ended a run may have come before its faults.
+        if campaign.breaches.is_empty() || self.has_whole_runs && violations != Violations::Unexpected {
             gaps.never_happened.extend(campaign.not_exercised());
         } else {
             gaps.never_happened.clear();
@@ -99,7 +100,7 @@ impl CampaignFacts<'_> {
         let evidence = Evidence {
             expected: campaign.expected,
             policy: self.policy,
-            violations: self.violations(),
+            violations,
             reach: match campaign.extent {
                 Extent::Cut(_) => Reach::Cut,
                 Extent::OneSeed => Reach::OneSeed,
@@ -150,7 +151,7 @@ impl CampaignFacts<'_> {
     }
 
     fn is_unexpected(&self, found: &ViolatedProperty) -> bool {
-        let first = found.first_property();
+        let first = if self.policy == Policy::OneInvariant { &found.property } else { found.first_property() };
         let is_named =
             self.campaign.expected.names(first) || Property::from_id(first).is_some_and(|it| self.acceptance.names(it));
         !is_named || self.refused.contains(found)
@@ -183,6 +184,9 @@ impl CampaignFacts<'_> {
         }
         if let Some(why) = reason_of_gaps(gaps).filter(|_| ruling == Ruling::NotExercised) {
             return why;
+        }
+        if ruling == Ruling::NotExercised && !campaign.breaches.is_empty() {
+            return format!("only accepted violations, but this did not happen: {}", gaps.never_happened.join(", "));
         }
         let mut why = match campaign.breaches.is_empty() {
             true => campaign.reason_without_violation(
@@ -336,7 +340,8 @@ impl CampaignEvidence<'_> {
 }
 
 /// Returns the verdict that a scenario expects, and the properties that it expects to be violated.
-pub(crate) fn expected_result(expected: &Expected) -> (CampaignVerdict, Vec<&'static str>) {
+#[doc(hidden)]
+pub fn expected_result(expected: &Expected) -> (CampaignVerdict, Vec<&'static str>) {
     let verdict = match expected {
         Expected::Holds => CampaignVerdict::Holds,
         Expected::Violated(_) => CampaignVerdict::Violated,

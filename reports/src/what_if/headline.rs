@@ -2,6 +2,7 @@
 
 use super::decision::Decision;
 use super::{Column, Comparison};
+use crate::results::CampaignVerdict::Undecided;
 use crate::results::CampaignVerdict::{Holds, NotExercised, Violated};
 use text::number::counted;
 
@@ -143,13 +144,17 @@ impl Comparison {
                 names => Some(format!("{words} with {}", names.join(" and "))),
             }
         };
-        let rulings = [(Holds, "passes"), (Violated, "fails"), (NotExercised, "cannot test the file")];
+        let rulings = [
+            (Holds, "passes"),
+            (Violated, "fails"),
+            (NotExercised, "cannot test the file"),
+            (Undecided, "lacks a failure that [expect] lists"),
+        ];
         let clauses = rulings.into_iter().filter_map(clause).collect::<Vec<_>>();
         let clauses = (!clauses.is_empty()).then(|| clauses.join(", and "))?;
-        // Without the flag, the gate pardons such a hard case if the file names no profile.
         if self.columns.iter().any(|column| column.gate_has_split_brain && column.split_brains.value == 0.0) {
             let reason = "One of its runs has a split brain that the table's runs miss";
-            return Some(format!("With `--profile {}`, the gate {clauses}. {reason}.", self.profile));
+            return Some(format!("The gate {clauses}. {reason}."));
         }
         Some(format!("The gate {clauses}."))
     }

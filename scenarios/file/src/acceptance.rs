@@ -1,19 +1,29 @@
 //! Decides which violations of a run a file accepts.
 //!
 //! The first violation must be named under `[expect]`. A later one may be its consequence, and passes with it, unless it
-//! is a split brain or forbidden harm. That exception holds only in a *strict* file: one that names its profile or has
-//! `split_brain_causes`. The others keep the exit status that released versions gave them.
+//! is a split brain or forbidden harm. That exception holds only in a *strict* file: one that names its profile, has
+//! `split_brain_causes`, or only counts lesser violations. The others keep the exit status that released versions gave them.
 
 pub use crate::accepted::{Accepted, Causes, HarmKinds};
 
 use crate::behaviours::Behaviours;
-use crate::origin::is_own;
 use crate::profile::ProfileName;
 use crate::scenario::{Scenario, extras_of};
 use model::history::{Property, Symptom};
 
 /// Each of these needs two owners of a lease or no lease at all, so naming it also names I-EX.
 const COVERING: [Property; 3] = [Property::ActiveVolume, Property::GroupMetadata, Property::OneCopy];
+
+/// Whether a violation of this invariant is neither a split brain nor harm that a file can limit.
+pub fn is_lesser(property: Property) -> bool {
+    !property.rule().is_split_brain && !matches!(property, Property::Up | Property::Reactivation)
+}
+
+/// Whether the file has `lesser_violations = "count"`. Its runs then go past those, as they do with `--property`.
+#[inline]
+pub fn counts_lesser(scenario: &Scenario) -> bool {
+    extras_of(scenario).counts_lesser
+}
 
 /// The default accepts nothing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -34,13 +44,14 @@ impl Acceptance {
         let record = extras_of(scenario).accepted.get(stated as usize).unwrap_or_default();
         let is_fixed = |bug: &&str| crate::behaviours::has_safe_variant(&scenario.behaviours, bug, profile);
         let witnesses = scenario.expected(profile).witnesses().iter();
-        Acceptance {
+        let listed = Acceptance {
             record,
             is_strict: scenario.profile.is_some() || record.causes.is_some(),
             named: witnesses.fold(0, |named, witness| named | 1 << witness.property as u32),
             has_fixed_causes: record.causes.is_some_and(|it| it != Causes::Any && it.bugs().iter().all(is_fixed)),
             limits_harm: scenario.limits_harm(),
-        }
+        };
+        if counts_lesser(scenario) { listed.with_lesser().strictly() } else { listed }
     }
 
     pub fn of_everything() -> Acceptance {
@@ -55,14 +66,18 @@ impl Acceptance {
         Acceptance { is_strict: true, ..self }
     }
 
-    /// Also accepts each violation that is neither a split brain nor harm.
+    /// Also accepts each [lesser](is_lesser) violation.
     pub fn with_lesser(self) -> Acceptance {
-        let is_lesser =
-            |it: &&Property| !it.rule().is_split_brain && !matches!(it, Property::Up | Property::Reactivation);
-        Acceptance {
-            named: Property::ALL.iter().filter(is_lesser).fold(self.named, |named, it| named | 1 << *it as u32),
-            ..self
-        }
+        self.naming(is_lesser)
+    }
+
+    pub fn with_all_but_split_brains(self) -> Acceptance {
+        Acceptance { record: Accepted { harm: None, ..self.record }, ..self.naming(|it| !it.rule().is_split_brain) }
+    }
+
+    fn naming(self, is_named: fn(Property) -> bool) -> Acceptance {
+        let more = Property::ALL.iter().filter(|it| is_named(**it));
+        Acceptance { named: more.fold(self.named, |named, it| named | 1 << *it as u32), ..self }
     }
 
     pub fn names(&self, property: Property) -> bool {
@@ -95,22 +110,6 @@ impl Acceptance {
             _ => true,
         };
         self.is_strict && !is_accepted
-    }
-
-    /// Whether a limit on harm or on time can still fail a run.
-    pub fn forbids_harm(&self, scenario: &Scenario) -> bool {
-        let (forbidden, tests_time) = (scenario.forbidden(), self.is_strict && is_own(scenario));
-        let limits_vm = scenario.vms.iter().any(|vm| vm.back.is_some() || vm.formula.is_some());
-        let limits_volume = scenario.lvm.volumes.iter().any(|volume| volume.back.is_some() || volume.formula.is_some());
-        let limits = [
-            (forbidden.kill, Symptom::ForbiddenKill),
-            (forbidden.reset, Symptom::ForbiddenReset),
-            (forbidden.failed_write, Symptom::ForbiddenFailedWrite),
-            (forbidden.downtime_micros_max.is_some(), Symptom::ForbiddenDowntime),
-            (tests_time && limits_vm, Symptom::WrongDowntime),
-            (tests_time && limits_volume, Symptom::WrongTimeInactive),
-        ];
-        limits.into_iter().any(|(is_set, symptom)| is_set && !self.accepts(symptom, &[]))
     }
 
     /// Whether a split brain passes only with one of [`Acceptance::bugs`], even if there is none.

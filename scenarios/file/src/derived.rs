@@ -21,6 +21,7 @@ use crate::world::{WorldKind, lockspace_of};
 use asked::Asked;
 use lease_core::format::LeaseFormat;
 use model::checker::allowance::Allowance;
+use model::checker::allowance::Need;
 use model::history::Property;
 use std::collections::BTreeSet;
 use toml::Table;
@@ -224,4 +225,9 @@ impl<'a> DerivedWorlds<'a> {
         let count = each.map(|it| if it.event.is_some() { 1 } else { u32::MAX }).fold(0, u32::saturating_add);
         count.min(asked::limit(self.scenario, fault))
     }
+}
+
+/// Whether the faults of a file can make the I/O of a VM fail, which pauses it.
+pub fn can_fail_vm(scenario: &Scenario) -> bool {
+    allowed::allowance(scenario, &Asked::of(scenario, scenario.usual_profile())).allows(Need::VmError)
 }

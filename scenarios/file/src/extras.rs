@@ -27,6 +27,7 @@ pub struct Extras {
     /// Whether a process asks for no lease after a join until all joined hosts list its host in `host_status`.
     pub waits_until_listed: bool,
     pub forbidden: Forbidden,
+    pub(crate) counts_lesser: bool,
     pub(crate) site: SiteTable,
     /// Set in `world = "contender"`. `CheckPlan::plan` then says what the paths of that world do in the simulator.
     pub contender: Option<ContenderPlan>,

@@ -21,6 +21,7 @@ pub mod cluster;
 pub mod commands;
 pub mod derived;
 pub mod durations;
+mod edit;
 pub mod expecting;
 pub mod extras;
 pub mod faults;

@@ -2,6 +2,8 @@
 
 pub use crate::extras::Provenance;
 
+use crate::edit::with_entry;
+use crate::profile::ProfileName;
 use crate::reader::BadScenario;
 use crate::scenario::{Scenario, extras_of};
 use model::world::Watch;
@@ -70,4 +72,14 @@ pub fn parse_stored(name: &str, file: &str, text: &str) -> Result<Scenario, BadS
         ("sequence", steps) if has_kind(steps) => created_by(Provenance::Sequence, scenario),
         _ => scenario,
     })
+}
+
+/// Returns the scenario as if its file had `profile = "P"`. It stays as it is if it cannot run under that profile.
+pub fn under(scenario: &Scenario, profile: ProfileName) -> Scenario {
+    if scenario.profile == Some(profile) || !scenario.can_run_under(profile) {
+        return scenario.clone();
+    }
+    let text = with_entry(&scenario.text, &["run", "profile"], &format!("\"{profile}\"")).expect("[run] takes a key");
+    let named = with_text(scenario, &text).expect("a file may name each profile under which it can run");
+    Scenario { external: scenario.external.clone(), remarks: scenario.remarks.clone(), ..named }.with_lines_of(scenario)
 }

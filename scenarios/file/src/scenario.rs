@@ -529,17 +529,21 @@ impl Scenario {
     /// the product or the storage is unknown.
     #[doc(hidden)]
     pub fn site(&self) -> Option<Site> {
-        let stated = extras_of(self).site;
-        let product = if !self.lvm.is_empty() {
-            Product::Lvm
-        } else if self.hosted.is_some() {
-            Product::OvirtHosted
-        } else {
-            stated.product.or((!self.vms.is_empty()).then_some(Product::Ovirt))?
-        };
         let has_nfs = self.storages.iter().any(|storage| storage.kind == StorageKind::Nfs);
-        let storage = if has_nfs { Transport::Nfs } else { stated.storage? };
-        Some(Site::new(product, storage, self.hosts.len(), self.sanlock_profile()))
+        let storage = if has_nfs { Transport::Nfs } else { extras_of(self).site.storage? };
+        Some(Site::new(self.product()?, storage, self.hosts.len(), self.sanlock_profile()))
+    }
+
+    /// Returns the product of [`Scenario::site`], even if the storage is unknown.
+    #[doc(hidden)]
+    pub fn product(&self) -> Option<Product> {
+        if !self.lvm.is_empty() {
+            Some(Product::Lvm)
+        } else if self.hosted.is_some() {
+            Some(Product::OvirtHosted)
+        } else {
+            extras_of(self).site.product.or((!self.vms.is_empty()).then_some(Product::Ovirt))
+        }
     }
 
     /// Returns the mount options of a storage. `None`: the file states none.

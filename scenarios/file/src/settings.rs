@@ -191,7 +191,9 @@ impl Scenario {
         Ok(self.changed(settings, Purpose::Verdict)?.with_lines_of(self))
     }
 
-    pub(crate) fn with_lines_of(mut self, original: &Scenario) -> Scenario {
+    /// Gives the events the lines that they have in the user's file.
+    #[doc(hidden)]
+    pub fn with_lines_of(mut self, original: &Scenario) -> Scenario {
         if self.script.len() == original.script.len() {
             self.script.iter_mut().zip(&original.script).for_each(|(new, old)| new.line = old.line);
         }

@@ -4,6 +4,7 @@
 //! actions while one is *overdue*.
 
 use crate::case::Case;
+use crate::checked::Checked;
 use crate::disturbances::Disturbances;
 use crate::guided::redraw::Draws;
 use crate::guided::tactic::Steering;
@@ -305,8 +306,12 @@ impl<'a, A: Actors> Context<'a, A> {
             "AUDITED lacks {:?}",
             violation.symptom
         );
+        let checked = Checked::of(self.case);
+        if checked.only_counts(violation.property) && !self.passed.counted.contains(&violation.property) {
+            self.passed.counted.push(violation.property);
+        }
         if !self.case.blind
-            && self.case.wanted.is_none_or(|wanted| wanted == violation.property)
+            && checked.contains(violation.property)
             && self.verdict.is_none()
             && !self.passed.take(&violation, self.actions)
         {

@@ -6,6 +6,8 @@
 use crate::actors::Simulation;
 use crate::by_hand::{self, Order, Reply};
 use crate::context::Phase;
+use crate::outcome::Verdict;
+use crate::report::RunReport;
 use crate::steps::QueuedStep;
 use model::setup::{Host, ResourceIx};
 use model::{Illegal, Instant};
@@ -97,6 +99,12 @@ impl<'a> Driver<'a> {
             }
         }
         self.run.actors.by_hand.refusal.take().map_or(Ok(()), |why| Err(Halt::Refused(why)))
+    }
+
+    /// Ends the run where it is, and returns its report.
+    pub fn into_report(mut self) -> RunReport {
+        self.run.verdict.get_or_insert(Verdict::Holds);
+        self.run.into_report()
     }
 
     /// By the number of each request. `None`: it is open.

@@ -16,6 +16,7 @@ pub(crate) mod absence;
 pub mod actors;
 pub mod by_hand;
 pub mod case;
+pub mod checked;
 pub(crate) mod clients;
 pub mod context;
 pub mod decisions;

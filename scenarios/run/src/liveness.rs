@@ -5,11 +5,12 @@
 //! Setting `cx.verdict` ends the run.
 
 use crate::actors::Simulation;
+use crate::checked::Checked;
 use crate::clients::state::HostClients;
 use crate::clients::{admins, processes, state};
 use crate::context::Phase;
 use crate::marks::{Mark, late_recovery};
-use crate::outcome::{Verdict, wanted_violation};
+use crate::outcome::Verdict;
 use crate::steps::QueuedStep;
 use crate::{absence, fencing, injection, io_outcomes, lvm, overtime};
 use model::history::Property;
@@ -164,7 +165,7 @@ fn run_final_checks(cx: &mut Simulation<'_>) {
     cx.in_step = true;
     cx.world.check_quiescent(cx.now, &mut cx.run_sink);
     cx.in_step = false;
-    cx.verdict = Some(match wanted_violation(cx.case.wanted, &cx.world) {
+    cx.verdict = Some(match Checked::of(cx.case).first_violation(&cx.world) {
         // Otherwise the loop of the run decides whether a violation counts.
         Some(violation) if cx.passed.acceptance.is_none() => Verdict::Violated(violation.clone()),
         _ => Verdict::Holds,

@@ -215,10 +215,3 @@ impl Outcome {
         !self.verdict.holds() && self.guidance.as_ref().is_none_or(|guidance| !guidance.is_known)
     }
 }
-
-/// Returns the violation that ends a run, if there is one: the first violation of `property`, or of any invariant if
-/// `property` is `None`.
-pub fn wanted_violation(property: Option<Property>, world: &World) -> Option<&Violation> {
-    let mut violations = world.history().violations().iter();
-    violations.find(|violation| property.is_none_or(|property| property == violation.property))
-}

@@ -9,6 +9,8 @@ pub(crate) struct Passed {
     pub(crate) acceptance: Option<Acceptance>,
     /// The first of each symptom, in order of time, with the number of actions up to it.
     pub(crate) violations: Vec<(Violation, u64)>,
+    /// The invariants that the simulator's own audits have found violated, and that the file only counts.
+    pub(crate) counted: Vec<Property>,
     /// How many violations of the history are known not to end the run.
     pub(crate) judged: usize,
 }

@@ -37,8 +37,8 @@ pub struct RunReport {
     pub on_its_way: Vec<OnItsWay>,
     /// Whether the run has gone past violations, and has had no other.
     pub is_expected: bool,
-    /// Whether the run went past an accepted violation to test a limit on harm that still applies.
-    pub has_open_limits: bool,
+    /// The violated invariants that the file only counts, each once.
+    pub counted: Vec<Property>,
     /// The violations that it has gone past, in order of time, each with the number of actions up to it.
     pub accepted: Vec<(Symptom, u64)>,
 }
@@ -78,7 +78,7 @@ impl RunReport {
             unused: Vec::new(),
             on_its_way: Vec::new(),
             is_expected: false,
-            has_open_limits: false,
+            counted: Vec::new(),
             accepted: Vec::new(),
         }
     }

@@ -13,6 +13,7 @@
 
 use crate::actors::{AllActors, Simulation};
 use crate::case::Case;
+use crate::checked::Checked;
 use crate::clients::{admins, processes};
 use crate::context::{Context, RandomStreams};
 use crate::disk_effects::fault_without_effect;
@@ -42,12 +43,11 @@ pub use crate::outcome::{Outcome, Verdict};
 /// Returns the invariants that were violated before the invariant in the verdict, or all violated invariants if the
 /// verdict is no violation. A run goes on after other violations if it looks for one particular invariant
 /// (`Case::wanted`).
-fn earlier_violations(verdict: &Verdict, world: &World) -> Vec<Property> {
+fn earlier_violations(verdict: &Verdict, world: &World, checked: Checked) -> Vec<Property> {
     let violated = world.history().violations().iter().map(|violation| violation.property);
-    match verdict {
-        Verdict::Violated(last) => violated.take_while(|property| *property != last.property).collect(),
-        Verdict::Holds | Verdict::Asserted { .. } => violated.collect(),
-    }
+    let earlier =
+        violated.take_while(|property| !matches!(verdict, Verdict::Violated(last) if last.property == *property));
+    earlier.filter(|property| !checked.only_counts(*property)).collect()
 }
 
 impl<'a> Simulation<'a> {
@@ -201,15 +201,17 @@ impl<'a> Simulation<'a> {
     fn judge_new_violations(&mut self) {
         let scenario = self.case.scenario;
         for violation in &self.world.history().violations()[self.passed.judged..] {
-            if self.case.wanted.is_none_or(|wanted| wanted == violation.property) {
+            if Checked::of(self.case).contains(violation.property) {
                 if !self.passed.take(violation, self.actions) {
                     self.verdict = Some(Verdict::Violated(violation.clone()));
                     return;
                 }
-                // After two accepted owners, only harm or a user's invariant could still count.
+                // After two accepted owners, only harm, a user's invariant or a missing fault could still count.
+                let is_missing = |(fault, on): (Fault, Option<_>)| on.is_some() && self.fired.get(fault) == 0;
+                let lacks_fault = self.happened.contains(&false) || self.case.faults.on.iter().any(is_missing);
                 let may_do_harm = scenario.limits_harm() || !scenario.vms.is_empty() || !scenario.lvm.is_empty();
                 let is_watched = scenario_file::origin::invariants(scenario).is_some();
-                if violation.property == Property::Exclusion && !may_do_harm && !is_watched {
+                if violation.property == Property::Exclusion && !may_do_harm && !is_watched && !lacks_fault {
                     self.verdict.get_or_insert(Verdict::Holds);
                 }
             }
@@ -243,6 +245,11 @@ impl<'a> Simulation<'a> {
     pub(super) fn into_report(mut self) -> RunReport {
         self.run_sink.meter.close(self.now);
         let (meter, scenario) = (&self.run_sink.meter, self.case.scenario);
+        let violated = self.world.history().violations().iter().map(|violation| violation.property);
+        let mut counted = violated.chain(self.passed.counted.iter().copied()).collect::<Vec<_>>();
+        counted.retain(|property| self.case.wanted.is_none() && Checked::of(self.case).only_counts(*property));
+        counted.sort_by_key(|property| property.rule().rank);
+        counted.dedup();
         RunReport {
             harm: meter.harm().clone(),
             breaks_limits: extras_of(scenario).forbidden.is_broken_by(meter.harm()),
@@ -257,7 +264,7 @@ impl<'a> Simulation<'a> {
             unused: self.run_sink.unused(),
             on_its_way: std::mem::take(&mut self.on_its_way),
             is_expected: self.has_only_accepted(),
-            has_open_limits: false,
+            counted,
             accepted: self.passed.violations.iter().map(|(it, actions)| (it.symptom, *actions)).collect(),
             outcome: self.outcome(),
         }
@@ -280,7 +287,7 @@ impl<'a> Simulation<'a> {
         let has_only_accepted = self.has_only_accepted();
         let verdict = self.verdict.unwrap_or(Verdict::Holds);
         let (passed, verdict) = match self.passed.violations.first() {
-            None => (earlier_violations(&verdict, &self.world), verdict),
+            None => (earlier_violations(&verdict, &self.world, Checked::of(self.case)), verdict),
             Some((first, _)) if has_only_accepted => (Vec::new(), Verdict::Violated(first.clone())),
             Some(_) => (self.passed.properties(), verdict),
         };

@@ -3,15 +3,20 @@
 //! [`Experiment::judge`] makes the runs that the gate makes for a user's file, and returns their [`Judgement`].
 //! [`Experiment::sample`] makes one run for each seed, for figures. Neither depends on the number of threads.
 
+use crate::study::accepting::with_harm_of_witness;
 use crate::study::campaign::Campaign;
-use crate::study::judgement::{FailedRun, Judgement, RunId, RunKind, Uncounted};
+use crate::study::judgement::{Judgement, RunId, RunKind, Uncounted};
 use crate::study::parallel::map_in_parallel;
 use crate::study::request::Study;
 use crate::study::split_brains::SplitBrainSearch;
+use crate::study::witnesses::SEARCHED;
 use model::history::Property;
 use scenario_file::acceptance::{Acceptance, with_fixes};
 use scenario_file::origin::is_of_user;
+use scenario_file::origin::is_own;
+use scenario_file::origin::under;
 use scenario_file::profile::ProfileName;
+use scenario_file::scenario::Witness;
 use scenario_file::scenario::{Expected, Scenario};
 use scenario_file::settings::Settings;
 use scenario_file::settings::delay::with_outage_delay;
@@ -47,41 +52,44 @@ impl Runner<'_> {
     }
 }
 
+/// Returns the scenario that `--profile` and `--set` make of a file. Both are written into its text, so they mean what they
+/// mean there. A built-in scenario without settings stays as it is, because it states a result for each profile.
+///
+/// # Errors
+///
+/// Returns one line if the scenario cannot have the settings.
+pub fn with_options(
+    scenario: &Scenario,
+    profile: Option<ProfileName>,
+    settings: &Settings,
+) -> Result<Scenario, String> {
+    let has_settings = !settings.0.is_empty();
+    let profile = profile.filter(|_| is_own(scenario) || has_settings);
+    let scenario = with_harm_of_witness(profile.map_or_else(|| scenario.clone(), |it| under(scenario, it)));
+    if has_settings { scenario.to_judge_with(settings) } else { Ok(scenario) }
+}
+
 /// A scenario with settings, under one profile.
 #[derive(Clone)]
 pub struct Experiment<'a> {
     scenario: Cow<'a, Scenario>,
     profile: ProfileName,
     settings: Settings,
-    /// Whether the user has asked for this profile. If not, some files pardon a failed hard case.
-    pub is_profile_chosen: bool,
 }
 
 impl<'a> Experiment<'a> {
     pub fn of(scenario: &'a Scenario, profile: ProfileName) -> Experiment<'a> {
-        Experiment {
-            scenario: Cow::Borrowed(scenario),
-            profile,
-            settings: Settings::default(),
-            is_profile_chosen: true,
-        }
+        Experiment { scenario: Cow::Borrowed(scenario), profile, settings: Settings::default() }
     }
 
-    /// Applies settings as `gate --set` does.
+    /// Applies a profile and settings as `gate --profile --set` does.
     ///
     /// # Errors
     ///
-    /// Returns one line if the scenario cannot have them.
-    pub fn with(scenario: &'a Scenario, profile: ProfileName, settings: &Settings) -> Result<Experiment<'a>, String> {
-        if settings.0.is_empty() {
-            return Ok(Experiment::of(scenario, profile));
-        }
-        Ok(Experiment {
-            scenario: Cow::Owned(scenario.to_judge_with(settings)?),
-            profile,
-            settings: settings.clone(),
-            is_profile_chosen: true,
-        })
+    /// Returns one line if the scenario cannot have the settings.
+    pub fn with(scenario: &Scenario, profile: ProfileName, settings: &Settings) -> Result<Experiment<'a>, String> {
+        let scenario = Cow::Owned(with_options(scenario, Some(profile), settings)?);
+        Ok(Experiment { scenario, profile, settings: settings.clone() })
     }
 
     /// Returns the scenario with its settings.
@@ -135,6 +143,25 @@ impl<'a> Experiment<'a> {
         judgement
     }
 
+    /// Like [`Experiment::judge`], and also looks for the violations that the file lists, as the gate does.
+    pub fn judge_as_gate(&self, seeds: Range<u64>, runner: Runner<'_>) -> Judgement {
+        let mut judgement = self.judge(seeds, runner);
+        let shows = |witness: &Witness| {
+            let is_hard = witness.seed.is_some_and(hard_cases::is_hard);
+            let others = if is_hard { hard_cases::beside(&self.scenario, &SEARCHED) } else { SEARCHED };
+            let wanting = |case: &mut Case<'_>| case.wanted = Some(witness.property);
+            let search = self.search(runner).preparing(&wanting).past(Acceptance::default());
+            search.first(&self.scenario, witness.seed.into_iter().chain(others)).is_some()
+        };
+        if let listed @ [_, ..] = self.scenario.expected(self.profile).witnesses()
+            && judgement.ruling().is_green()
+        {
+            let needs_all = self.acceptance().record.causes.is_none();
+            judgement.lacks_expected = !if needs_all { listed.iter().all(shows) } else { listed.iter().any(shows) };
+        }
+        judgement
+    }
+
     /// Makes one plain run for each seed, and counts all that fail.
     pub fn count_failures(&self, seeds: Range<u64>, runner: Runner<'_>) -> Judgement {
         self.runs(RunKind::Plain, seeds, runner, false)
@@ -154,6 +181,21 @@ impl<'a> Experiment<'a> {
         if judgement.ruling().is_green() {
             judgement.add(self.runs(RunKind::Hard, hard_cases::beside(scenario, &seeds), runner, true));
         }
+        judgement
+    }
+
+    /// Looks for a split brain that the file does not accept, and goes past all other violations. With `only`, looks for
+    /// that violation instead.
+    pub fn find_split_brain(&self, seeds: Range<u64>, only: Option<Property>, runner: Runner<'_>) -> Judgement {
+        let own = self.acceptance().strictly();
+        let acceptance = if only.is_some() { own } else { own.with_all_but_split_brains() };
+        let mut judgement = match self.search(runner).past(acceptance).first(&self.scenario, seeds.clone()) {
+            Some(found) => {
+                Judgement::of_split_brain(RunKind::Plain, found, "a violation that the file does not accept")
+            }
+            None => self.with_fixed_bugs(&seeds, runner),
+        };
+        judgement.is_cut = !(runner.may_begin)();
         judgement
     }
 
@@ -241,7 +283,6 @@ impl<'a> Experiment<'a> {
         let first = report.outcome.passed.first().copied().or(last);
         let is_new = |property: Property| !own.strictly().names(property);
         own.is_strict
-            || last.is_some_and(|it| self.is_profile_chosen && it.rule().is_split_brain && is_new(it))
             || last.is_some_and(|it| scenario.limits_harm() && it == Property::Up && is_new(it))
             || report.outcome.verdict.is_own_failure()
             || report.outcome.verdict.user_failure().is_some()
@@ -257,12 +298,12 @@ impl<'a> Experiment<'a> {
         let fixed = &with_fixes(&self.scenario, &bugs);
         let seeds = seeds.clone().chain(fixed.pinned.iter().copied()).chain(hard_cases::beside(fixed, seeds));
         judgement.runs = seeds.size_hint().0 as u64;
-        let found = SplitBrainSearch::new(self.profile, runner.jobs, runner.may_begin).first(fixed, seeds);
-        if let Some((seed, property)) = found {
-            let (run, what) = (RunId { kind: RunKind::Fixed, seed }, "a split brain that needs no accepted bug".into());
-            judgement.failure = Some(FailedRun { run, property: Some(property), symptom: None, what });
-            (judgement.runs, judgement.failed) = (1, 1);
-        }
-        judgement
+        self.search(runner).first(fixed, seeds).map_or(judgement, |found| {
+            Judgement::of_split_brain(RunKind::Fixed, found, "a split brain that needs no accepted bug")
+        })
+    }
+
+    fn search<'r>(&self, runner: Runner<'r>) -> SplitBrainSearch<'r> {
+        SplitBrainSearch::new(self.profile, runner.jobs, runner.may_begin).preparing(runner.prepare)
     }
 }

@@ -31,6 +31,8 @@ pub enum Policy {
     SelfTestOfBuild,
     /// A real sanlock need not show an expected violation.
     BuildMayHaveFixedIt,
+    /// Only one invariant is checked. Earlier violations of others do not count, and the expected ones need not show.
+    OneInvariant,
     /// Each failure of these runs of a real sanlock is one that its reference has, too. Only a new one would count.
     ComparedWithReference,
 }
@@ -147,7 +149,8 @@ impl<'a> Evidence<'a> {
 /// Returns the verdict for this evidence.
 pub fn judge(evidence: &Evidence<'_>) -> Ruling {
     let Evidence { expected, policy, violations, reach, gaps, is_contradictory } = *evidence;
-    let must_show_violation = matches!(expected, Expected::Violated(_)) && policy != Policy::BuildMayHaveFixedIt;
+    let must_show_violation = matches!(expected, Expected::Violated(_))
+        && !matches!(policy, Policy::BuildMayHaveFixedIt | Policy::OneInvariant);
     let is_self_test = matches!(policy, Policy::SelfTest | Policy::SelfTestOfBuild);
     let ruling = match (violations, reach) {
         _ if is_contradictory => return Ruling::Contradictory,

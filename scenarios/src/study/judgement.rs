@@ -1,13 +1,12 @@
 //! The record of an [experiment's](crate::Experiment) runs, from which [`judge`] makes its ruling.
 
+use crate::study::exposure::Exposure;
+use crate::study::judge::Violations;
 use crate::study::judge::{Evidence, Gaps, Reach, Ruling, judge};
-use crate::study::tested::Tested;
 use model::history::{Property, Symptom};
-use scenario_file::faults::Fault;
 use scenario_file::scenario::Scenario;
 use scenario_run::outcome::Verdict;
 use scenario_run::report::RunReport;
-use std::collections::BTreeSet;
 
 /// How a run differs from the file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -72,25 +71,25 @@ pub struct Judgement {
     pub accepted_hard_cases: u64,
     /// A hard case that passes although it has a violation that the file does not list.
     pub uncounted: Option<(FailedRun, Uncounted)>,
-    is_cut: bool,
-    has_accepted: bool,
+    pub(super) is_cut: bool,
+    /// Whether the violations that the file lists were searched in vain.
+    pub(super) lacks_expected: bool,
     is_contradictory: bool,
     open: Exposure,
-}
-
-/// What the runs of one kind have tested so far.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-struct Exposure {
-    tested: Tested,
-    enabled: BTreeSet<&'static str>,
-    fired: BTreeSet<&'static str>,
-    /// The indices of the events that have happened.
-    happened: BTreeSet<usize>,
 }
 
 impl Judgement {
     pub fn ruling(&self) -> Ruling {
         self.ruling_with(false, &self.gaps)
+    }
+
+    /// Like [`Judgement::ruling`], but a file whose listed violations are gone does not pass until it says so.
+    pub fn ruling_of_gate(&self) -> Ruling {
+        let evidence = Evidence::of_finished_runs(false, &self.gaps);
+        match self.lacks_expected {
+            true => judge(&Evidence { violations: Violations::PartOfExpected, ..evidence }),
+            false => self.ruling(),
+        }
     }
 
     /// Returns the ruling if other runs have `failed`, too, and with these `gaps` in place of its own.
@@ -101,29 +100,30 @@ impl Judgement {
     }
 
     pub(super) fn of_run(run: RunId, scenario: &Scenario, report: &RunReport, is_contradictory: bool) -> Judgement {
-        let (outcome, mut tested) = (&report.outcome, Tested::default());
-        tested.add(scenario, report);
+        let (outcome, mut open) = (&report.outcome, Exposure::default());
+        open.add(scenario, report);
         let failure = match is_contradictory {
             true => Some(FailedRun { run, property: None, symptom: None, what: "one seed gave two runs".to_owned() }),
             false => report.ends_campaign().then(|| FailedRun::of(run, report)),
         };
-        let id = |(fault, is_on): (Fault, bool)| is_on.then_some(fault.id());
+
         Judgement {
             runs: u64::from(!outcome.stopped),
             failed: u64::from(failure.is_some()),
             failure,
             downtime_micros_max: report.harm.downtimes.iter().map(|downtime| downtime.micros()).max(),
             is_cut: outcome.stopped,
-            has_accepted: report.is_expected,
+
             is_contradictory,
-            open: Exposure {
-                tested,
-                enabled: outcome.enabled.iter().filter_map(id).collect(),
-                fired: outcome.fired.iter().filter_map(|(fault, times)| id((fault, times > 0))).collect(),
-                happened: (0..outcome.happened.len()).filter(|index| outcome.happened[*index]).collect(),
-            },
+            open,
             ..Judgement::default()
         }
+    }
+
+    pub(super) fn of_split_brain(kind: RunKind, (seed, property): (u64, Property), what: &str) -> Judgement {
+        let failure =
+            FailedRun { run: RunId { kind, seed }, property: Some(property), symptom: None, what: what.to_owned() };
+        Judgement { runs: 1, failed: 1, failure: Some(failure), ..Judgement::default() }
     }
 
     /// Lets the violation of a hard case pass.
@@ -146,30 +146,23 @@ impl Judgement {
         self.downtime_micros_max = self.downtime_micros_max.max(later.downtime_micros_max);
         self.accepted_hard_cases += later.accepted_hard_cases;
         self.is_cut |= later.is_cut;
-        self.has_accepted |= later.has_accepted;
+
         self.is_contradictory |= later.is_contradictory;
-        self.open.tested.merge(&later.open.tested);
-        self.open.enabled.extend(later.open.enabled);
-        self.open.fired.extend(later.open.fired);
-        self.open.happened.extend(later.open.happened);
+        self.open.merge(later.open);
     }
 
     /// Works out the gaps, once all runs of a kind are added. Hard cases are no sample, and so have none.
     pub(super) fn close(&mut self, scenario: &Scenario, kind: RunKind, is_whole: bool) {
-        let Exposure { tested, enabled, fired, happened } = std::mem::take(&mut self.open);
+        let open = std::mem::take(&mut self.open);
         self.is_cut |= !is_whole;
         match kind {
-            RunKind::Plain => self.gaps = Gaps::of(scenario, Some(&tested)),
-            RunKind::Moved => self.gaps.doubts = tested.doubts(scenario),
+            RunKind::Plain => self.gaps = open.gaps(scenario),
+            RunKind::Moved => self.gaps.doubts = open.tested.doubts(scenario),
             RunKind::Hard | RunKind::Fixed => {}
         }
-        // A violation may have ended a run before its faults.
-        if self.has_accepted || self.failure.is_some() {
+        // A failure may have ended its run before its faults.
+        if self.failure.is_some() {
             self.gaps.never_happened.clear();
-        } else if kind == RunKind::Plain {
-            let events = scenario.script.iter().enumerate().filter(|(index, _)| !happened.contains(index));
-            self.gaps.never_happened.extend(enabled.difference(&fired).map(|fault| (*fault).to_owned()));
-            self.gaps.never_happened.extend(events.map(|(_, event)| format!("{} (line {})", event.word, event.line)));
         }
     }
 }

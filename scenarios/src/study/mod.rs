@@ -7,6 +7,7 @@ pub(crate) mod check;
 pub(crate) mod confirm;
 pub(crate) mod estimate;
 pub(crate) mod experiment;
+pub(crate) mod exposure;
 pub(crate) mod guided;
 pub(crate) mod judge;
 pub(crate) mod judgement;

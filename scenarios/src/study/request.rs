@@ -224,14 +224,9 @@ impl<'a> Study<'a> {
         if !whole.is_expected || whole.outcome.stopped {
             return whole;
         }
-        // The faults after the accepted violation were tested, too.
+        // The result names the first violation. All that was tested or measured is of the whole run.
         (first.outcome.happened, first.outcome.fired) = (whole.outcome.happened, whole.outcome.fired);
-        if acceptance.forbids_harm(case.scenario) {
-            (whole.outcome, whole.has_open_limits) = (first.outcome, true);
-            return whole;
-        }
-        (first.scripted, first.aimed, first.unused) = (whole.scripted, whole.aimed, whole.unused);
-        (first.is_expected, first.accepted) = (true, whole.accepted);
-        first
+        whole.outcome = first.outcome;
+        whole
     }
 }

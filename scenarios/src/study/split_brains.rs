@@ -27,12 +27,24 @@ pub struct SplitBrainSearch<'a> {
     profile: ProfileName,
     jobs: usize,
     go_on: &'a (dyn Fn() -> bool + Sync),
+    prepare: &'a (dyn Fn(&mut Case<'_>) + Sync),
+    acceptance: Acceptance,
 }
 
 impl<'a> SplitBrainSearch<'a> {
     /// Once `go_on` has returned false, a search that finds nothing proves nothing.
     pub fn new(profile: ProfileName, jobs: usize, go_on: &'a (dyn Fn() -> bool + Sync)) -> SplitBrainSearch<'a> {
-        SplitBrainSearch { profile, jobs, go_on }
+        SplitBrainSearch { profile, jobs, go_on, prepare: &|_| (), acceptance: Acceptance::of_all_but_split_brains() }
+    }
+
+    /// Changes each case before it runs.
+    pub(super) fn preparing(self, prepare: &'a (dyn Fn(&mut Case<'_>) + Sync)) -> SplitBrainSearch<'a> {
+        SplitBrainSearch { prepare, ..self }
+    }
+
+    /// Searches for what `acceptance` does not accept.
+    pub(super) fn past(self, acceptance: Acceptance) -> SplitBrainSearch<'a> {
+        SplitBrainSearch { acceptance, ..self }
     }
 
     /// Returns the first of these seeds that has a split brain, with its invariant.
@@ -41,12 +53,13 @@ impl<'a> SplitBrainSearch<'a> {
         let is_found = AtomicBool::new(false);
         let found =
             map_in_parallel(seeds, self.jobs, &|| (self.go_on)() && !is_found.load(Ordering::Relaxed), |seed| {
-                let wanted = has_only_leases.then_some(Property::Exclusion);
-                let case = Case { wanted, ..Case::new(scenario, self.profile, seed) };
-                let request = RunRequest::of(&case).past(Acceptance::of_all_but_split_brains());
+                let mut case = Case::new(scenario, self.profile, seed);
+                (self.prepare)(&mut case);
+                case.wanted = case.wanted.or(has_only_leases.then_some(Property::Exclusion));
+                let request = RunRequest::of(&case).past(self.acceptance);
                 let Verdict::Violated(violation) = request.go_on(|_| (self.go_on)()).verdict()? else { return None };
                 // The checks that were left out can give a run overtime, and each command has them.
-                wanted
+                case.wanted
                     .is_none_or(|_| !RunRequest::of(&case).go_on(|_| (self.go_on)()).run().outcome.verdict.holds())
                     .then_some(())?;
                 is_found.store(true, Ordering::Relaxed);

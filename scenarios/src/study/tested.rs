@@ -29,6 +29,17 @@ pub struct Tested {
     /// `None`: no run has gone past a violation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub accepted: Option<AcceptedRuns>,
+    /// The lesser violations of a file that only counts them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    counted: Vec<Counted>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+struct Counted {
+    property: String,
+    runs: u64,
+    /// The first of these runs.
+    seed: u64,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -84,8 +95,11 @@ impl Tested {
         if report.is_expected {
             self.accepted.get_or_insert_default().add(&AcceptedRuns::of(scenario, report));
         }
+        for property in &report.counted {
+            self.count(Counted { property: property.id().to_owned(), runs: 1, seed: report.outcome.seed });
+        }
         // A violation has answered the question.
-        if report.ends_campaign() || report.breaks_limits && !report.has_open_limits {
+        if report.ends_campaign() || report.breaks_limits && !report.is_expected {
             return;
         }
         for (kind, of) in spots_of_run(scenario, report) {
@@ -171,6 +185,14 @@ impl Tested {
         for spot in &later.blind_spots {
             self.add_spot(spot.clone());
         }
+        later.counted.iter().for_each(|counted| self.count(counted.clone()));
+    }
+
+    fn count(&mut self, more: Counted) {
+        match self.counted.iter_mut().find(|known| known.property == more.property) {
+            Some(known) => known.runs += more.runs,
+            None => self.counted.push(more),
+        }
     }
 
     fn add_spot(&mut self, spot: BlindSpot) {
@@ -240,6 +262,13 @@ impl Tested {
     /// Returns sentences about what the runs have left out, although their verdict stands.
     pub fn warnings(&self, scenario: &Scenario) -> Vec<String> {
         let mut warnings = Vec::new();
+        if !self.counted.is_empty() {
+            let words = |it: &Counted| format!("{} in {} (seed {})", it.property, self.share(it.runs), it.seed);
+            warnings.push(format!(
+                "Lesser violations, only counted: {}.",
+                self.counted.iter().map(words).collect::<Vec<_>>().join(", ")
+            ));
+        }
         if self.has_runs() && (self.runs_with_hit == 0 || !has_faults(scenario)) {
             warnings.push(self.exposure(scenario));
         }
@@ -376,7 +405,7 @@ fn has_faults(scenario: &Scenario) -> bool {
     !scenario.script.is_empty() || scenario.has_random_faults()
 }
 
-fn event_name(event: &ScriptedEvent) -> String {
+pub(super) fn event_name(event: &ScriptedEvent) -> String {
     format!("{} (line {})", event.word, event.line)
 }
 

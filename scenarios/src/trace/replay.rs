@@ -26,10 +26,10 @@ use model::setup::{ResourceIx, Setup};
 use model::world::World;
 use model::{Action, Event, Instant, Remark, Sink};
 use scenario_run::case::Case;
+use scenario_run::checked::Checked;
 use scenario_run::digest::Digest;
 use scenario_run::marks::{Mark, PlacedMark, late_recovery};
 use scenario_run::outcome::verdict_of_panic;
-use scenario_run::outcome::wanted_violation;
 use scenario_run::panics;
 use scenario_run::request::RunRequest;
 use scenario_run::simulate::{Outcome, Verdict};
@@ -346,7 +346,7 @@ pub(crate) fn action_due(due: Due) -> Action {
 pub(crate) struct Player<'a, S> {
     world: World,
     /// The invariant whose violation ends the replay. `None`: any violation ends it.
-    wanted: Option<Property>,
+    checked: Checked,
     replay_sink: ReplaySink<'a, S>,
     /// How many actions the world has carried out.
     actions: u64,
@@ -409,7 +409,7 @@ impl<'a, S: Sink> Player<'a, S> {
         let granted = vec![false; setup.resources.len()];
         Player {
             world,
-            wanted: case.wanted,
+            checked: Checked::of(case),
             replay_sink: ReplaySink { digest: Digest::default(), setup, granted, sink },
             actions: 0,
             skipped: 0,
@@ -561,9 +561,8 @@ impl<'a, S: Sink> Player<'a, S> {
         }
     }
 
-    /// Ends the replay with a verdict if the wanted invariant was violated, or any invariant if none is wanted.
     fn end_if_violated(&mut self) {
-        if let Some(violation) = wanted_violation(self.wanted, &self.world).filter(|_| !self.past_violations) {
+        if let Some(violation) = self.checked.first_violation(&self.world).filter(|_| !self.past_violations) {
             self.verdict = Some(Verdict::Violated(violation.clone()));
         }
     }
@@ -632,7 +631,7 @@ impl<'a, S: Sink> Player<'a, S> {
 
     /// Makes a missed deadline for the recovery the verdict, unless the violation of another invariant is wanted.
     fn end_as_late(&mut self, violation: Violation) {
-        if self.wanted.is_none_or(|wanted| wanted == Property::Progress) {
+        if self.checked.contains(Property::Progress) {
             self.verdict = Some(Verdict::Violated(violation));
         }
     }

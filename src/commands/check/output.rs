@@ -130,7 +130,7 @@ fn violation_text(answer: &Answer, subject: &FileSubject<'_>, invocation: &Invoc
     if let Some(found) = &answer.found {
         text += &answer.proof.finder_lines(answer.states());
         if let PathForm::Trace(trace) = &found.form {
-            text += &meaning_of_times(&trace.scenario);
+            text.extend(trace.scenario.check.is_some().then(|| meaning_of_times(&trace.scenario)));
         } else {
             // The simulator cannot follow the path, so there is no account, and the steps take its place.
             let _ = writeln!(text, "{}", judged.why);

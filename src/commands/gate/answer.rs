@@ -70,6 +70,9 @@ impl Answer<'_> {
         let mut notes = self.findings.accepted() + &self.findings.faults() + &self.findings.warnings();
         notes += &report::passed_traces(checked);
         notes += &invocation.settings_line();
+        if let Some(only) = self.work.options.property {
+            notes += &format!("The only check was {}.\n", outcome::rule_in_words(only));
+        }
         if let Some(sentence) = self.findings.unused_settings(invocation) {
             notes += &format!("{sentence}\n");
         }
@@ -172,7 +175,7 @@ impl Answer<'_> {
         } else if !work.arguments.comparison.only.is_empty() {
             format!("GREEN after {seconds} s: no difference from the baseline.\n")
         } else {
-            green::text(self.findings, work.options.depth, seconds, work.arguments.detail.verbose)
+            green::text(self.findings, work.options, seconds, work.arguments.detail.verbose)
         };
         screen.prose(&text)
     }

@@ -4,6 +4,7 @@ use super::report;
 use harness::internal::describe::stale;
 use harness::internal::gate::checked::GateCheck;
 use harness::internal::gate::findings::Findings;
+use harness::internal::gate::options::GateOptions;
 use harness::internal::gate::plan::Depth;
 use lease_core::printable::shown;
 use model::history::Property;
@@ -14,7 +15,7 @@ use std::fmt::Write as _;
 use text::number::{counted, grouped};
 
 /// Returns the text for a gate in which everything is as expected.
-pub(super) fn text(findings: &Findings<'_>, depth: Depth, seconds: u64, is_verbose: bool) -> String {
+pub(super) fn text(findings: &Findings<'_>, options: GateOptions, seconds: u64, is_verbose: bool) -> String {
     let checked = &findings.checked;
     let verdicts = match checked.len() {
         0 => "no violation was found".to_owned(),
@@ -22,7 +23,8 @@ pub(super) fn text(findings: &Findings<'_>, depth: Depth, seconds: u64, is_verbo
         all => format!("all {all} verdicts are as expected"),
     };
     let mut text = format!("GREEN after {seconds} s: {verdicts}.\n");
-    let found = if has_no_split_brain(checked) { "no split brain" } else { "nothing unexpected" };
+    let found =
+        if options.property.is_none() && has_no_split_brain(checked) { "no split brain" } else { "nothing unexpected" };
     let _ = writeln!(text, "The test has passed: leaselab saw {found}{}.", work_done(checked));
     if checked.iter().flat_map(|check| &check.answer).any(|search| search.proof.ballot.is_some()) {
         text += "The abstract search of the ballot found no violation for two hosts.\n";
@@ -51,7 +53,7 @@ pub(super) fn text(findings: &Findings<'_>, depth: Depth, seconds: u64, is_verbo
     if is_verbose {
         text += &further_work(findings);
     }
-    text + &limits(findings, depth)
+    text + &limits(findings, options.depth)
 }
 
 /// Counts the runs and searches, as the end of a sentence. Begins with a blank.

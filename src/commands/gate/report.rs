@@ -28,7 +28,10 @@ const KINDS_MAX: usize = 6;
 
 /// Describes the harm in the user's scenarios that broke no rule, and how to forbid it. Empty: there is none.
 pub(super) fn allowed_harm(checked: &[GateCheck<'_>]) -> String {
-    let held = checked.iter().map(|check| &check.judged).filter(|judged| judged.property.is_none());
+    let held = checked
+        .iter()
+        .filter(|check| !reports::tested::has_ended_early(&check.judged, &check.tested))
+        .map(|check| &check.judged);
     let harm = own_harm(checked);
     let lines = reports::harm::lines(&harm, held.clone());
     if lines.is_empty() {

@@ -15,6 +15,7 @@ use crate::terminal::screen::Screen;
 use harness::internal::campaigns::{CampaignOptions, Seeds, Subject};
 use harness::internal::describe::again::again;
 use harness::internal::describe::run::{DescribedRun, violating_case};
+use harness::internal::input::selection::load_file;
 use harness::internal::input::selection::word;
 use harness::internal::invocation::Invocation;
 use harness::internal::misuse::Misuse;
@@ -206,10 +207,11 @@ fn holds_as_expected(judged: &CheckResult) -> bool {
 pub(crate) fn witness_command(scenario: &Scenario, judged: &CheckResult, invocation: &Invocation) -> String {
     let file = if is_own(scenario) { scenario.file.clone() } else { catalogue_file(&scenario.name) };
     // Witnesses are seeds of the file's engine, so a real sanlock, routes or other behaviours say nothing about them.
-    let is_judged = scenario.judged_profiles().any(|profile| profile.id() == judged.profile);
-    let is_of_file =
-        is_judged && judged.sanlock.is_none() && judged.guided.is_none() && invocation.changes().is_empty();
-    let Some(advice) = judged.advice.as_ref().filter(|_| is_of_file && Path::new(&file).is_file()) else {
+    let is_of_file = judged.sanlock.is_none() && judged.guided.is_none() && invocation.changes().is_empty();
+    // `--profile` has changed the scenario, but not the file that `expect` reads.
+    let is_judged = |stored: Scenario| stored.judged_profiles().any(|profile| profile.id() == judged.profile);
+    let fits = |_: &_| is_of_file && Path::new(&file).is_file() && load_file(Path::new(&file)).is_ok_and(is_judged);
+    let Some(advice) = judged.advice.as_ref().filter(fits) else {
         return String::new();
     };
     let purpose = match advice {

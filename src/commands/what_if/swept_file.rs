@@ -96,7 +96,7 @@ impl<'a> FileSweep<'a> {
             Experiment::of(variant, profile).sample(kind, new, runner, |case| harm(case, &interrupt::may_begin)),
         );
         // The gate would keep the resets that the logs of an incident show.
-        let gate = scenario.incident.is_none().then(|| self.experiments[index].judge(seeds.clone(), runner));
+        let gate = scenario.incident.is_none().then(|| self.experiments[index].judge_as_gate(seeds.clone(), runner));
         if interrupt::interrupted() {
             return Err(Stop::Interrupted);
         }

@@ -157,15 +157,19 @@ fn a_fault_that_no_world_has_is_in_the_headline_and_the_json() {
     cases.extend(is_wide().then_some(("stale-reads", "stale-read")));
     for (name, fault) in cases {
         let Checked { status, text, result, .. } = Checked::of(&with_case(name), "my.toml --property I-EX");
-        assert!(status == 3 && text.starts_with("Not decided: none of the file's faults"), "{text}");
-        assert!(result["verdict"] == "undecided" && result["complete"] == false && result["not_exercised"][0] == fault);
+        assert!(status == 1 && result["complete"] == false, "{text}");
+        assert_has(&text, &["The simulator found this", &format!("Not searched: {fault}.")]);
     }
+    let folder = with_file("verdicts-partial", &format!("{CAW}run.heal = false\nfaults.leave = {{}}"));
+    let Checked { status, text, result, .. } = Checked::of(&folder, "my.toml");
+    assert!(status == 3 && text.starts_with("Not decided: none of the file's faults"), "{text}");
+    assert!(result["verdict"] == "undecided" && result["complete"] == false && result["not_exercised"][0] == "leave");
     let folder = with_file(
         "verdicts-partial",
-        &format!("{CAW}run.heal = false\nfaults = {{ hang-up = {{}}, power-loss = {{}} }}"),
+        &format!("{CAW}run.heal = false\nfaults = {{ leave = {{}}, power-loss = {{}} }}"),
     );
     let Checked { status, text, result, .. } = Checked::of(&folder, "my.toml");
-    assert!(status == 0 && text.starts_with("No violation, but the search leaves out hang-up."), "{text}");
+    assert!(status == 0 && text.starts_with("No violation, but the search leaves out leave."), "{text}");
     assert_eq!(result["complete"], false);
 }
 
@@ -240,8 +244,8 @@ fn a_setting_that_no_world_has_is_not_searched() {
         let derived = scenarios::DerivedWorlds::of(&scenario, scenario.usual_profile()).unwrap();
         assert_eq!(derived.coverage(&derived.shapes(None)).unwrap().not_searched, [name]);
     }
-    let text = run(&with_case("lvm-one-id"), "check my.toml --property I-LV", 0);
-    assert!(text.starts_with("No violation, but the search leaves out two owners"), "{text}");
+    let text = run(&with_case("lvm-one-id"), "check my.toml --property I-LV", 1);
+    assert_has(&text, &["The simulator found this", "Not searched: two owners"]);
 }
 
 #[test]

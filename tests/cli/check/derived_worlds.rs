@@ -47,7 +47,7 @@ fn lines_that_no_world_uses_are_named() {
     let text = "cluster = { hosts = 2, io_timeout = '10..20' }\nrun.profile = 'sanlock_3_8_5'\nfaults = { torn = {}, hang-up = {} }\n\
                 resource = [{}, {}]\nevent = [{ at = '9s', host = 'A', do = 'kill-wdmd' }]\n";
     let folder = desk("unused", text);
-    let text = run(&folder, "check all/my.toml --property I-EX --json out.json", 3);
+    let text = run(&folder, "check all/my.toml --property I-EX --json out.json", 1);
     assert_has(
         &text,
         &["[faults.torn]", "[faults.hang-up]", "kill-wdmd", "each additional [[resource]]", "inside its range"],
@@ -169,7 +169,9 @@ fn a_search_that_may_have_missed_two_owners_says_so() {
                  disk.sector = 4096\nfaults.torn = {}\nresource = [{ num_hosts = 2 }]\nexpect.sanlock_3_8_5 = 'violated I-AGREE'";
     assert_has(&run(&desk("lesser", world), "gate all", 1), &["Two hosts owned the same lease"]);
     let without_profile = desk("lesser", &world.replace("run.profile = 'sanlock_3_8_5'", ""));
-    assert_has(&run(&without_profile, "gate all --profile sanlock_3_8_5", 0), &["To keep searching for two owners"]);
+    assert_has(&run(&without_profile, "gate all --profile sanlock_3_8_5", 1), &["Two hosts owned the same lease"]);
+    let file = without_profile.join("all/my.toml");
+    assert!(leaselab::Gate::new([file]).run().unwrap().to_string().contains("To keep searching for two owners"));
 }
 
 #[test]

@@ -10,3 +10,5 @@ mod prove;
 mod root_causes;
 mod stuck_states;
 mod verdicts;
+
+mod whole_file;

@@ -32,8 +32,5 @@ fn a_file_without_a_profile_is_pardoned_neither_forbidden_harm_nor_a_split_brain
     }
     let folder = with_file("compared", &case("split-at-range-end"));
     let text = run(&folder, "what-if my.toml --set io_timeout=10 --seeds 12", 0);
-    assert_has(
-        &text,
-        &["With `--profile sanlock_3_8_5`, the gate fails with each setting. One of its runs has a split brain"],
-    );
+    assert_has(&text, &["The gate fails with each setting. One of its runs has a split brain"]);
 }

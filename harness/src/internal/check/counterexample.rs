@@ -21,6 +21,14 @@ pub struct Counterexample {
     pub(super) needs: BTreeSet<Need>,
 }
 
+impl Counterexample {
+    /// For a violation that the simulator has found.
+    pub(super) fn of_run(trace: Trace) -> Counterexample {
+        let steps = trace.actions as usize;
+        Counterexample { steps, shortest: false, form: PathForm::Trace(Box::new(trace)), needs: BTreeSet::new() }
+    }
+}
+
 /// The forms in which a path can be presented.
 pub enum PathForm {
     /// As an ordinary trace.

@@ -5,6 +5,7 @@
 
 mod cause;
 mod path_needs;
+mod simulated;
 mod verdict;
 mod world;
 

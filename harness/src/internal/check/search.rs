@@ -22,6 +22,8 @@ use model::history::Property;
 use reports::proof::{Checker, Proof};
 use reports::results::CheckResult;
 use reports::searched::{Owners, Search, SearchExtent, Searched};
+use scenarios::Witness;
+use scenarios::acceptance::{counts_lesser, is_lesser};
 use scenarios::origin::is_own;
 use scenarios::{Case, CheckPlan, Claim, Expected, Gaps, ProfileName, Ruling, Scenario, Trace};
 use std::sync::Arc;
@@ -113,6 +115,8 @@ pub struct SearchOptions {
     pub repeated_states: u64,
     /// The violations that count as expected, although a search without any is expected, too.
     pub accepted: Expected,
+    /// Whether the file from which the world was derived only counts lesser violations.
+    pub counts_lesser: bool,
     /// What the file allows from which the world was derived, in seconds.
     pub allowance: Option<Allowance>,
     /// Whether the search keeps to the allowance. Otherwise it only names what a counterexample needs beyond it.
@@ -138,6 +142,7 @@ impl SearchOptions {
             as_written: true,
             repeated_states: 0,
             accepted: Expected::Holds,
+            counts_lesser: false,
             allowance: None,
             is_confined: false,
             in_seconds: None,
@@ -415,7 +420,12 @@ fn search_space<S: Whole>(
     };
 
     let is_accepted = breach.as_ref().is_some_and(|(property, _)| search_options.accepted.names(property));
-    let expected = if is_accepted { &search_options.accepted } else { expected };
+    let counted = breach
+        .as_ref()
+        .and_then(|(id, _)| Property::from_id(id))
+        .filter(|it| is_lesser(*it) && (search_options.counts_lesser || counts_lesser(scenario)));
+    let counted = counted.map(|property| Expected::Violated(vec![Witness { property, seed: None }]));
+    let expected = counted.as_ref().unwrap_or(if is_accepted { &search_options.accepted } else { expected });
     let complete_up_to_steps = outcome.deepest.filter(|_| !outcome.is_complete() && breach.is_none());
     let searched = Searched {
         complete: outcome.is_complete() && erased.is_none(),
@@ -450,6 +460,9 @@ fn search_space<S: Whole>(
     let (mut judged, ruling) = search.judge_with(&gaps, complete_up_to_steps, contradiction.as_deref());
     if let Some(searched) = &mut judged.searched {
         searched.expected_states = subject.expected_states(search_options);
+    }
+    if counted.is_some() {
+        (judged.expected, judged.expected_properties) = reports::results::expected_result(scenario.expected(*profile));
     }
     // A search ends at its first violation, so it does not show then which faults can happen.
     if judged.property.is_none() {

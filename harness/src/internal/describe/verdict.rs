@@ -14,6 +14,7 @@ use reports::outcome::{self, lacks_expected_violation};
 use reports::results::{CampaignVerdict, Expectation};
 use reports::verdict::has_user_failure;
 use scenarios::acceptance::Acceptance;
+use scenarios::acceptance::is_lesser;
 use scenarios::cause::{Effort, FlawSearch};
 use scenarios::origin::is_of_user;
 use scenarios::origin::{Provenance, is_generated, is_own, provenance};
@@ -85,7 +86,10 @@ impl GateCheck<'_> {
             // A search has no seed.
             _ if answer.is_some() => {
                 let only = match answer.as_ref().map(|answer| &answer.proof.rules[..]) {
-                    Some([id]) if Property::from_id(id).is_some_and(|it| it.rule().is_split_brain) => {
+                    Some([id])
+                        if judged.property.as_deref() == Some(id)
+                            && Property::from_id(id).is_some_and(|it| it.rule().is_split_brain) =>
+                    {
                         format!(" --property {id}")
                     }
                     _ => String::new(),
@@ -173,6 +177,7 @@ impl GateCheck<'_> {
             + &self.answer.iter().flat_map(|it| &it.proof.ballot).map(|it| it.lines()).collect::<String>()
             + &self.known_flaw(go_on)
             + &self.circumstances()
+            + self.how_to_count()
             + &self.last_steps(go_on)
             + &self.crash_report(go_on)
     }
@@ -193,6 +198,18 @@ impl GateCheck<'_> {
                 format!("This comes from a known bug in that release. No lease had a second owner in {runs} runs.\n")
             }
             _ => String::new(),
+        }
+    }
+
+    /// Names the key with which a user's file passes despite a lesser bug of its release. Empty for all other verdicts.
+    fn how_to_count(&self) -> &'static str {
+        let is_lesser = self.judged.property.as_deref().and_then(Property::from_id).is_some_and(is_lesser);
+        let is_of_release = self.profile.is_sanlock() && self.judged.standing == Expectation::Unexpected;
+        match is_lesser && is_of_release && is_own(self.scenario) && self.retested.is_none() {
+            true => {
+                "To fail only for split brains and the file's limits, set lesser_violations = \"count\" under [expect].\n"
+            }
+            false => "",
         }
     }
 

@@ -4,7 +4,7 @@ use super::options::GateOptions;
 use super::plan::SEARCH;
 use super::variation::Variation;
 use crate::internal::budget::Budget;
-use crate::internal::campaigns::{self, CampaignOptions, Judged, Seeds, Subject, violated_property};
+use crate::internal::campaigns::{Judged, Seeds, Subject, violated_property};
 use crate::internal::check::Answer;
 use crate::internal::invocation::Invocation;
 use crate::internal::supervisor::Supervisor;
@@ -15,7 +15,7 @@ use model::history::Property;
 use reports::account::Account;
 use reports::harm::HarmIn;
 use reports::outcome::lacks_expected_violation;
-use reports::results::{CheckResult, Expectation, Extent, WitnessAdvice};
+use reports::results::{CheckResult, Expectation, WitnessAdvice};
 use reports::tested::TestedIn;
 use reports::verdict::CampaignFacts;
 use scenarios::origin::{is_of_user, is_own};
@@ -81,23 +81,6 @@ impl<'a> GateCheck<'a> {
             facts,
             account: OnceLock::new(),
         }
-    }
-
-    /// Judges one seed that a search has chosen for its failure, so that it is no sample.
-    pub(super) fn of_failing_seed(
-        subject: Subject<'a>,
-        seed: u64,
-        property: Option<Property>,
-        gate: GateOptions,
-        supervisor: &dyn Supervisor,
-    ) -> GateCheck<'a> {
-        let options = CampaignOptions { property, ..gate.campaign(Seeds::Range(seed..seed + 1), subject.profile) };
-        let mut judged = campaigns::run(&[subject], &options, supervisor).remove(0);
-        if let Some(facts) = &mut judged.facts {
-            facts.campaign.extent = Extent::OneSeed;
-            judged.result = facts.judge();
-        }
-        GateCheck::of_campaign(subject, judged)
     }
 
     /// Wraps the result of a search, and keeps its path to a violation.

@@ -4,12 +4,10 @@
 use super::checked::GateCheck;
 use super::options::GateOptions;
 use super::variation::{Variation, VariedScenarios};
-use crate::internal::campaigns::{Seeds, Subject};
+use crate::internal::campaigns::{self, Seeds, Subject};
 use crate::internal::supervisor::{Supervisor, Update};
 use scenarios::acceptance::with_fixes;
-use scenarios::{
-    Case, Experiment, FailedRun, LAST_PROPERTY, ProfileName, RunId, RunKind, Runner, Uncounted, UserFailure, moments,
-};
+use scenarios::{Case, Experiment, FailedRun, ProfileName, RunId, RunKind, Runner, Uncounted, moments};
 use std::ops::Range;
 
 /// Returns the subject with its accepted bugs fixed. `None`: it accepts none, or runs real programs.
@@ -30,9 +28,9 @@ pub(super) fn try_all<'a>(
 ) -> (GateCheck<'a>, u64) {
     let subject @ Subject { scenario, profile } = Subject { scenario: passed.scenario, profile: passed.profile };
     supervisor.update(Update::Step(format!("{subject}: further runs")));
-    let (mut experiment, options) =
+    let (experiment, options) =
         (Experiment::of(scenario, profile), gate.campaign(Seeds::Range(seeds.clone()), profile));
-    experiment.is_profile_chosen = gate.is_profile_chosen;
+
     let (prepare, on_run) = (|case: &mut Case<'_>| options.prepare(case), || supervisor.update(Update::FurtherRun));
     let (may_begin, may_go_on) = (|| supervisor.may_begin(), || supervisor.may_go_on());
     let mut runner = Runner::new(gate.jobs);
@@ -42,12 +40,10 @@ pub(super) fn try_all<'a>(
     passed.accepted_hard_cases = judgement.accepted_hard_cases;
     passed.warnings.extend(judgement.uncounted.iter().map(|(run, why)| warning(run, *why, profile)));
     let (runs, doubt) = (judgement.runs - judgement.failed, judgement.gaps.doubts.first());
-    let (run @ RunId { kind, seed, .. }, property) = match (&judgement.failure, doubt) {
-        // The run may have gone past violations that this campaign would stop at.
-        (Some(failure), _) if UserFailure::of(&failure.what).is_some() => (failure.run, Some(LAST_PROPERTY)),
-        (Some(failure), _) => (failure.run, failure.property.filter(|_| failure.run.kind != RunKind::Moved)),
-        (None, Some((_, seed))) => (RunId::new(RunKind::Moved, *seed), None),
-        (None, None) => return (passed, runs),
+    let failed = judgement.failure.as_ref().map(|failure| failure.run);
+    let Some(run @ RunId { kind, seed, .. }) = failed.or(doubt.map(|(_, seed)| RunId::new(RunKind::Moved, *seed)))
+    else {
+        return (passed, runs);
     };
     let (subject, variation) = match kind {
         RunKind::Moved => {
@@ -59,7 +55,11 @@ pub(super) fn try_all<'a>(
         RunKind::Fixed => (fixed(subject, kept).unwrap_or(subject), Variation::Fixes(experiment.accepted_bugs())),
         _ => (subject, Variation::None),
     };
-    (GateCheck { variation, ..GateCheck::of_failing_seed(subject, seed, property, gate, supervisor) }, runs)
+    let judged = match &judgement.failure {
+        Some(failure) => campaigns::describe_failure(subject, failure, &options, supervisor),
+        None => campaigns::describe_doubt(subject, seed, &judgement.gaps, &options, supervisor),
+    };
+    (GateCheck { variation, ..GateCheck::of_campaign(subject, judged) }, runs)
 }
 
 fn warning(FailedRun { run, property, what, .. }: &FailedRun, why: Uncounted, profile: ProfileName) -> String {

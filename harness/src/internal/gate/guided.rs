@@ -72,7 +72,7 @@ fn subjects(selection: &Selection) -> Vec<Subject<'_>> {
 pub fn is_searched(subject: Subject<'_>, selection: &Selection) -> bool {
     let is_usual = subject.profile == selection.profile.unwrap_or(subject.scenario.usual_profile());
     match subject.goes_past_expected() {
-        true => subject.acceptance().is_strict || selection.profile.is_some(),
+        true => subject.acceptance().is_strict,
         false => is_usual && !subject.expects_violation(),
     }
 }

@@ -37,7 +37,6 @@ pub fn run<'a>(
     invocation: &Invocation,
     supervisor: &dyn Supervisor,
 ) -> Result<Findings<'a>, Misuse> {
-    let options = GateOptions { is_profile_chosen: selection.profile.is_some(), ..options };
     let mut gate = Gate::new(&selection.varied, options, invocation, supervisor);
     let self_tests = canary::run(&ProfileName::ENGINES, options.jobs, options.blind, supervisor);
     for (profile, judged) in ProfileName::ENGINES.into_iter().zip(self_tests) {
@@ -217,7 +216,7 @@ impl<'a, 'b> Gate<'a, 'b> {
         let first = self.options.depth.first_seeds(subject);
         let seeds = self.options.seeds(first);
         let options = self.options.campaign(Seeds::Usual(seeds.clone()), subject.profile);
-        let policy = if subject.scenario.external.is_some() { Policy::BuildMayHaveFixedIt } else { Policy::AsWritten };
+        let policy = if subject.scenario.external.is_some() { Policy::BuildMayHaveFixedIt } else { options.policy };
         let mut campaign = GrowingCampaign::new(subject, CampaignOptions { policy, ..options });
         campaign.check_witnesses(self.supervisor);
         campaign.grow_to(seeds.end.min(seeds.start.saturating_add(first)), self.supervisor);
@@ -324,7 +323,11 @@ impl<'a, 'b> Gate<'a, 'b> {
 
     fn check_derived(&mut self, subject: Subject<'a>) -> Result<(), Misuse> {
         let mutant = self.options.mutant_of(subject.profile).filter(|mutant| mutant.is_in_small_worlds());
-        let file = check::FileSubject { mutant, ..check::FileSubject::new(subject.scenario, subject.profile) };
+        let file = check::FileSubject {
+            mutant,
+            only: self.options.property,
+            ..check::FileSubject::new(subject.scenario, subject.profile)
+        };
         if let Some(skipped) = file.without_worlds() {
             self.findings.without_worlds.push(skipped);
         } else {
@@ -404,10 +407,14 @@ impl<'a, 'b> Gate<'a, 'b> {
                 self.supervisor,
             )
         };
-        let answer = search(None)?;
+        let answer = search(self.options.property)?;
         // These worlds are large enough for two owners, which a lesser violation must not hide.
         let is_wrong = answer.judged.standing == Expectation::Unexpected;
-        if is_wrong && answer.has_lesser_violation() && DEEP_WORLDS.contains(&&*scenario.name) {
+        if is_wrong
+            && self.options.property.is_none()
+            && answer.has_lesser_violation()
+            && DEEP_WORLDS.contains(&&*scenario.name)
+        {
             return Ok(Some(search(Some(Property::Exclusion))?).filter(Answer::has_two_owners).unwrap_or(answer));
         }
         Ok(answer)

@@ -3,6 +3,8 @@
 use super::plan::Depth;
 use crate::internal::campaigns::{CampaignOptions, Seeds};
 use lease_core::mutants::Mutant;
+use model::history::Property;
+use scenarios::Policy;
 use scenarios::ProfileName;
 use std::ops::Range;
 
@@ -27,8 +29,8 @@ pub struct GateOptions {
     pub fail_fast: bool,
     /// A deliberate bug in the hardened engine, to see that the gate finds it.
     pub mutant: Option<Mutant>,
-    /// Whether `--profile` has replaced the profiles of the files.
-    pub is_profile_chosen: bool,
+    /// The only invariant that is checked. `None`: all are.
+    pub property: Option<Property>,
 }
 
 impl GateOptions {
@@ -41,7 +43,7 @@ impl GateOptions {
             blind: false,
             fail_fast: false,
             mutant: None,
-            is_profile_chosen: false,
+            property: None,
         }
     }
 
@@ -57,7 +59,13 @@ impl GateOptions {
     /// Returns the options for a campaign over these seeds under a profile, with the gate's threads, deliberate bug and
     /// `blind`.
     pub fn campaign(self, seeds: Seeds, profile: ProfileName) -> CampaignOptions {
-        CampaignOptions { blind: self.blind, mutant: self.mutant_of(profile), ..CampaignOptions::new(seeds, self.jobs) }
+        CampaignOptions {
+            blind: self.blind,
+            mutant: self.mutant_of(profile),
+            property: self.property,
+            policy: if self.property.is_some() { Policy::OneInvariant } else { Policy::AsWritten },
+            ..CampaignOptions::new(seeds, self.jobs)
+        }
     }
 
     /// Returns the deliberate bug for runs under this profile. `None` for all profiles but `hardened`.

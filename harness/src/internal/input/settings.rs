@@ -1,7 +1,7 @@
 //! Gives scenarios other settings than their files have.
 
 use crate::internal::misuse::Misuse;
-use scenarios::{Scenario, Settings, with_harm_of_witness};
+use scenarios::{ProfileName, Scenario, Settings, with_options};
 
 /// The values of `--set`, or of the library's `set`.
 pub struct GivenSettings {
@@ -18,21 +18,17 @@ impl GivenSettings {
         Ok(GivenSettings { set: values.iter().map(parse).collect::<Result<_, _>>()? })
     }
 
-    /// Returns the scenarios with these settings. Worlds count time in ticks, so they stay as they are.
-    pub fn apply(&self, scenarios: Vec<Scenario>) -> Result<Vec<Scenario>, Misuse> {
-        let scenarios = scenarios.into_iter().map(with_harm_of_witness).collect::<Vec<_>>();
-        if self.set.is_empty() {
-            return Ok(scenarios);
-        }
-        let settings = &self.together()?;
-        if scenarios.iter().all(|scenario| scenario.check.is_some()) {
+    /// Returns the scenarios [with](with_options) these settings and the `profile` that the user has chosen. Worlds count
+    /// time in ticks, so they get no settings.
+    pub fn apply(&self, scenarios: Vec<Scenario>, profile: Option<ProfileName>) -> Result<Vec<Scenario>, Misuse> {
+        let (settings, none) =
+            (if self.set.is_empty() { Settings::default() } else { self.together()? }, Settings::default());
+        if !self.set.is_empty() && scenarios.iter().all(|scenario| scenario.check.is_some()) {
             return Err(Misuse::new("--set: expected a scenario to simulate, found only worlds or traces"));
         }
-        let change = |scenario: Scenario| match scenario.check {
-            Some(_) => Ok(scenario),
-            None => scenario
-                .to_judge_with(settings)
-                .map_err(|why| Misuse::new(format_args!("{} with --set {settings}: {why}", scenario.file))),
+        let change = |scenario: Scenario| {
+            with_options(&scenario, profile, if scenario.check.is_some() { &none } else { &settings })
+                .map_err(|why| Misuse::new(format_args!("{} with --set {settings}: {why}", scenario.file)))
         };
         scenarios.into_iter().map(change).collect()
     }

@@ -213,6 +213,11 @@ impl Ballots {
     ) -> Stepped {
         let settled = self.catch_panic(|| {
             self.context.settle(&mut host, &mut effects);
+            // The world would hand the engine sectors that it has not read.
+            assert!(
+                !effects.is_irregular,
+                "an I/O has another length or disk than a ballot needs, or a reply does not fit its request"
+            );
             effects.unsafe_share = self.context.try_second_sharer(&host, part.me);
         });
         if let Err(panicked) = settled {

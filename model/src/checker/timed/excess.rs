@@ -69,7 +69,7 @@ impl Timed {
                 Need::EarlierRestart
             }
             HostStep::StartDaemon => Need::DaemonRestart,
-            HostStep::Release if on.client.guest.writes => Need::StorageCut,
+            HostStep::Release if on.client.guest.writes => Need::VmError,
             HostStep::Release if on.client.guest.ran => Need::VmStop,
             HostStep::ReceiveMemory { .. } => Need::Migration,
             _ => return None,

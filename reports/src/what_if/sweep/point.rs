@@ -182,7 +182,7 @@ impl Point {
         Point {
             wait: None,
             standing,
-            gate: gate.map(|it| verdict_of(it.ruling())),
+            gate: gate.map(|it| verdict_of(it.ruling_of_gate())),
             gate_runs: judgement.runs,
             reason,
             runs: sample.len(),

@@ -3,9 +3,11 @@
 use super::asked::{Asked, AskedFault, SECOND, has_event};
 use crate::commands::ClientCommand;
 use crate::faults::{Fault, Trigger};
+use crate::mount::Mount;
 use crate::pool::PoolCommand;
 use crate::scenario::{Area, Command, Scenario, extras_of};
 use crate::vms::VmCommand;
+use crate::vms::{StorageKind, StoragePlan};
 use Fault::*;
 use model::checker::allowance::{Allowance, Need};
 use model::manager::PowerManagement;
@@ -80,7 +82,8 @@ pub(super) fn allowance(scenario: &Scenario, asked: &Asked) -> Allowance {
         ),
         (Need::StorageCut, has(CUTS)),
         (Need::VmCrash, has(&[CrashVm])),
-        (Need::VmStop, has(CUTS) || has(&[SuspendVm, MigrateVm])),
+        (Need::VmError, faults.can_fail_vm()),
+        (Need::VmStop, faults.can_fail_vm() || has(&[SuspendVm, MigrateVm])),
         (Need::Migration, has(&[MigrateVm])),
         (Need::FailedMigration, loses_answer || scenario.faults.get(MigrateVm).is_some()),
         (Need::LeaseRemoval, removes_lease),
@@ -136,6 +139,17 @@ impl Faults<'_> {
             None => extras.reconnects.get(index).map_or(0, |range| range.high),
         };
         (0..self.scenario.storages.len()).map(of_storage).max().unwrap_or(0)
+    }
+
+    /// Whether the I/O of a VM can fail. That takes a path that fails, or a cut that outlasts the patience of the storage.
+    fn can_fail_vm(&self) -> bool {
+        let (scenario, cut) = (self.scenario, self.in_a_row(&[CutOne, CutAll]));
+        let gives_up = |(index, storage): (usize, &StoragePlan)| {
+            let waits = [scenario.reconnect(index), scenario.mount(index).and_then(Mount::wait_to_open)];
+            let hang = sum(waits.into_iter().flatten().map(|wait| wait.high).chain([cut]));
+            storage.kind != StorageKind::Hard && hang >= storage.gives_up.low
+        };
+        self.of(&[PathFails, Revoke]).next().is_some() || cut > 0 && scenario.storages.iter().enumerate().any(gives_up)
     }
 
     /// Returns how long a process can go on after its lockspace has failed.

@@ -650,6 +650,11 @@ pub static SECTIONS: &[Section] = sections! {
         "kills_allowed_on": List("labels of hosts"), Is("[]"), setting(RUNS);
         /// The maximum total downtime of each VM, volume or lease in one run. Exceeding it violates I-UP.
         "max_downtime": Duration, Means("no limit"), expectation(RUNS);
+        /// What a lesser violation does: one that is neither a split brain nor a broken limit of this file.
+        "lesser_violations": Word(&[
+            ("fail", "It fails the file, unless the profile's entry lists it."),
+            ("count", "It is counted, and the run goes on. The file fails only for a split brain or a broken limit."),
+        ]), Is("\"fail\""), setting(ALL);
         /// Whether the scenario may go beyond the fault model, that is, break an assumption on which leases rely.
         "beyond": Flag, NO, setting(ALL);
         /// The [known bugs](catalogue.md) that the scenario is about, as in `["B51"]`.

@@ -508,7 +508,8 @@ const VERBS: &[Verb] = verbs! {
         "crash-kernel": Needed [] {}
         /// The manager reboots the host, which takes `lasts`.
         "reboot-host": Needed [] {}
-        /// A person has power management switch the host off and on. A second time within 180 s is refused.
+        /// A person has power management switch the host off and on. That is refused a second time within 180 s, and
+        /// for `DisableFenceAtStartupInSec` after a start of the manager.
         /// Fencing needs `power_management` under `[manager]`, and a second host.
         /// Switching a host off counts as a crash.
         "fence-host": Needed [] {}

@@ -1,6 +1,7 @@
 //! Reads the table `[expect]`.
 
 use super::Read;
+use crate::acceptance::is_lesser;
 use crate::accepted::Accepted;
 use crate::extras::Extras;
 use crate::forbidden::Forbidden;
@@ -29,6 +30,7 @@ pub(super) struct ExpectTable {
 
 /// `has_check` and `has_vms`: whether the file has `[check]`, and virtual machines.
 pub(super) fn read(table: &mut Reader<'_>, has_check: bool, has_vms: bool, extras: &mut Extras) -> Read<ExpectTable> {
+    extras.counts_lesser = table.word_or_default("lesser_violations", &[("fail", false), ("count", true)])?;
     Ok(ExpectTable {
         beyond: table.flag("beyond")?,
         bugs: read_bugs(table)?,
@@ -51,14 +53,25 @@ pub(super) fn read(table: &mut Reader<'_>, has_check: bool, has_vms: bool, extra
     })
 }
 
-/// Reads the expected result for a profile. The default is that all invariants hold. `has_check`: whether the
-/// file has a `[check]` table.
+/// Reads the expected result for a profile, without the violations that the file only counts.
 fn read_expectation(
     table: &mut Reader<'_>,
     profile: ProfileName,
     has_check: bool,
     extras: &mut Extras,
 ) -> Read<Expected> {
+    Ok(match read_listed(table, profile, has_check, extras)? {
+        Expected::Violated(mut witnesses) if extras.counts_lesser => {
+            witnesses.retain(|witness| !is_lesser(witness.property));
+            if witnesses.is_empty() { Expected::Holds } else { Expected::Violated(witnesses) }
+        }
+        listed => listed,
+    })
+}
+
+/// Reads what a file lists for a profile. The default is that all invariants hold. `has_check`: whether the file has a
+/// `[check]` table.
+fn read_listed(table: &mut Reader<'_>, profile: ProfileName, has_check: bool, extras: &mut Extras) -> Read<Expected> {
     let key = profile.id();
     // A simulation can name a seed for each violation: `{ I-EX = 17 }`. All other forms are texts.
     if !has_check && table.holds_table(key) {

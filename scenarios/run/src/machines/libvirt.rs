@@ -115,10 +115,21 @@ pub(crate) fn end(cx: &mut Context<'_, impl HasMachines>, host: Host, process: P
     Ok(())
 }
 
+/// Like [`end`], for a process that nobody kills.
+pub(crate) fn end_by_itself(
+    cx: &mut Context<'_, impl HasMachines>,
+    host: Host,
+    process: Process,
+) -> Result<(), Illegal> {
+    end(cx, host, process)?;
+    cx.run_sink.note_end_by_itself(host, process);
+    Ok(())
+}
+
 /// Shuts a machine down for a person. Its guest starts no more writes. The agent reports a normal end, which does not
 /// count as a loss.
 pub(crate) fn shut_down(cx: &mut Context<'_, impl HasMachines>, host: Host, process: Process) -> Result<(), Illegal> {
-    end(cx, host, process)?;
+    end_by_itself(cx, host, process)?;
     cx.run_sink.note_stop_on_purpose(cx.now, process);
     let copy = cx.actors.machines_mut().copy(host, process);
     copy.exit_report = Some(VmReport::ShutDown);

@@ -31,7 +31,7 @@ pub(crate) fn vm_command(
     let mut at_the_end = None;
     match command {
         VmCommand::Start(vm) => libvirt::create(cx, host, Process(vm))?,
-        VmCommand::Crash(vm) => libvirt::end(cx, host, Process(vm))?,
+        VmCommand::Crash(vm) => libvirt::end_by_itself(cx, host, Process(vm))?,
         VmCommand::ShutDown(vm) => libvirt::shut_down(cx, host, Process(vm))?,
         VmCommand::Suspend(vm) | VmCommand::Sleep(vm) => {
             let by_guest = command == VmCommand::Sleep(vm);

@@ -7,6 +7,7 @@ use harness::internal::input::selection::word;
 use harness::internal::misuse::Misuse;
 use reports::harm::{OF_SHARED_WRITERS, how_to_forbid};
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
+use reports::tested::has_ended_early;
 use reports::{excuses, faults, outcome};
 use scenarios::origin::is_own;
 use scenarios::{Case, Scenario};
@@ -73,9 +74,9 @@ impl Answers<'_> {
     }
 
     /// Says why the harm of runs without a violation is no failure.
-    fn of_harm(&self, Finished { subject, judged, harm, run, .. }: &Finished<'_>) -> String {
+    fn of_harm(&self, Finished { subject, judged, harm, run, tested, .. }: &Finished<'_>) -> String {
         let sentences = harm.sentences();
-        if judged.property.is_some() || sentences.is_empty() {
+        if has_ended_early(judged, tested) || sentences.is_empty() {
             return String::new();
         }
         let mut text = String::new();
@@ -136,7 +137,7 @@ impl Answers<'_> {
     fn of_coverage(&self, Finished { subject, judged, tested, .. }: &Finished<'_>) -> Vec<String> {
         let (scenario, first_seed) = (subject.scenario, self.options.seeds.range().start);
         let caveats = reports::tested::caveats(judged, scenario, tested);
-        if judged.property.is_some() || judged.guided.is_some() || !self.options.route.is_plain() {
+        if has_ended_early(judged, tested) || judged.guided.is_some() || !self.options.route.is_plain() {
             return scenario.without_effect().into_iter().chain(caveats).collect();
         }
         let mut sentences = Vec::new();

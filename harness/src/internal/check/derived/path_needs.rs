@@ -72,6 +72,17 @@ impl Sink for PathFaults {
 
 /// Names what a counterexample has and no run of the file can have, each as an item of a list.
 pub(super) fn beyond_file(answer: &Answer, file: &DerivedWorlds<'_>) -> Vec<String> {
+    compare(answer, file, &mut Vec::new())
+}
+
+/// Names the delays of a counterexample that the file lacks, and that stand for its other faults of the same length.
+pub(super) fn stand_ins(answer: &Answer, file: &DerivedWorlds<'_>) -> Vec<String> {
+    let mut stand_ins = Vec::new();
+    compare(answer, file, &mut stand_ins);
+    stand_ins
+}
+
+fn compare(answer: &Answer, file: &DerivedWorlds<'_>, stand_ins: &mut Vec<String>) -> Vec<String> {
     let of_steps = answer.found.iter().flat_map(|found| &found.needs).map(|need| need.words().to_owned());
     let (mut all, allowance): (Vec<_>, _) = (of_steps.collect(), file.allowance);
     let Some(trace) = answer.trace() else { return all };
@@ -90,8 +101,9 @@ pub(super) fn beyond_file(answer: &Answer, file: &DerivedWorlds<'_>) -> Vec<Stri
     for (what, took, allowed) in
         [("read", path.slowest_io[0], read), ("write", path.slowest_io[1], write), ("stall", path.longest_stall, stall)]
     {
-        if took >= MEASURABLE && took * tick > allowed.max(outage) {
-            all.push(format!("a {what} that takes {}", length(took * tick)));
+        if took >= MEASURABLE && took * tick > allowed {
+            let list = if took * tick > outage { &mut all } else { &mut *stand_ins };
+            list.push(format!("a {what} that takes {}", length(took * tick)));
         }
     }
     if kind == WorldKind::Ballots {

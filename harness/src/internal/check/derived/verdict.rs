@@ -83,6 +83,7 @@ impl Searches<'_> {
         all.deciding = index;
         all.path_needs =
             (deciding.answer.trace().is_some() || !deciding.needs.is_empty()).then(|| deciding.needs.clone());
+        all.stand_ins = super::path_needs::stand_ins(&deciding.answer, &self.derived);
         all.not_found = self.not_found(deciding);
         all.expected_causes = self.expected_causes.of_witness.get().cloned().flatten();
         all.has_race_without_faults =
@@ -109,12 +110,16 @@ impl Searches<'_> {
             _ if all.misses_all_faults => Ruling::Unfinished,
             _ => ruling,
         };
+        let is_settled = ruling == Ruling::Violated && deciding.is_grave();
         let mut answer = self.outcomes.swap_remove(index).answer;
         all.amend(&mut answer.judged, ruling, (profile, scenario.expected(profile)));
         answer.ruling = ruling;
         // Those sentences are about the derived text, which the user has not written.
         answer.proof.without_effect.clear();
         (answer.proof.profile, answer.proof.derived) = (profile.id(), Some(all));
+        if !is_settled {
+            self.add_simulation(&mut answer);
+        }
         Ok(answer)
     }
 }

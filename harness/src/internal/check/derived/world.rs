@@ -132,6 +132,7 @@ impl Searches<'_> {
                 && matches!(world.shape, WorldShape::Pair(_) | WorldShape::Cluster)
                 && world.is_within_file,
             accepted: self.file.scenario.expected(self.file.profile).clone(),
+            counts_lesser: scenarios::acceptance::counts_lesser(self.file.scenario),
             allowance: Some(self.derived.allowance),
             is_confined: world.is_within_file && !self.is_taken_whole(world.shape),
             in_seconds: Some(Arc::clone(&world.scenario)),

@@ -55,7 +55,12 @@ impl Lines<'_> {
             ("", "manager") => has(WorldKind::Cluster),
             ("", "pool") => has(WorldKind::Pool),
             ("", "volume_group" | "volume") | ("cluster", "lvm") => entry.index == 0 && has(WorldKind::Lvm),
-            ("vm" | "pool" | "volume", "name" | "on" | "lease" | "standby") | ("host", "id" | "name") => true,
+            ("vm" | "pool" | "volume", "name" | "on" | "lease" | "standby") | ("host", "name") => true,
+            // The hosts of a world have the ids 1 to 3, unless they share one.
+            ("host", "id") => {
+                let id = scenario.hosts[entry.index].host_id;
+                id == entry.index as u64 + 1 || scenario.hosts.iter().filter(|host| host.host_id == id).count() > 1
+            }
             ("manager", _) => MANAGER_KEYS.contains(&key),
             ("volume_group", _) => GROUP_KEYS.contains(&key),
             // A search has no length, and `--set` may have added one.
@@ -75,7 +80,10 @@ impl Lines<'_> {
                 entry.fault.is_some_and(|fault| self.worlds.has_table(fault))
             }
             ("faults", "latency") | (FAULT, "lands" | "only" | "lasts") => true,
-            ("expect", "beyond" | "sanlock_3_8_5" | "sanlock_5_1" | "hardened" | "without_leases") => true,
+            (
+                "expect",
+                "beyond" | "lesser_violations" | "sanlock_3_8_5" | "sanlock_5_1" | "hardened" | "without_leases",
+            ) => true,
             _ => false,
         }
     }

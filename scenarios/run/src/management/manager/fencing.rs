@@ -30,10 +30,8 @@ const MANUAL_PAUSE: u64 = 180 * SECOND;
 /// Begins to fence a silent host, unless the quiet time or the policy forbids that (step 1). Then asks power management
 /// whether the host is on, or restarts its agent if there is no proxy.
 pub(super) fn begin(manager: &mut Manager, host: Host) {
-    let (now, has_power_management) = (manager.now, has_power_management(manager));
-    // The quiet time does not protect the host from which a hosted engine was lost.
-    if now < manager.quiet_until && manager.former_home != Some(host) {
-        if has_power_management {
+    if is_spared_in_quiet_time(manager, host) {
+        if has_power_management(manager) {
             // Only a host with power management is treated again after the quiet time.
             wait(manager, host, Awaited::EndOfQuietTime, manager.quiet_until);
         }
@@ -53,10 +51,15 @@ pub(super) fn begin(manager: &mut Manager, host: Host) {
     }
 }
 
-/// Switches a host off and on for a person, unless the last such request is too recent.
+/// The quiet time does not protect the host from which a hosted engine was lost.
+fn is_spared_in_quiet_time(manager: &Manager, host: Host) -> bool {
+    manager.now < manager.quiet_until && manager.former_home != Some(host)
+}
+
+/// Switches a host off and on for a person, unless the last such request is too recent or the quiet time lasts.
 pub(super) fn fence_manually(manager: &mut Manager, host: Host) {
     let now = manager.now;
-    if now < manager.host(host).next_manual_fence {
+    if now < manager.host(host).next_manual_fence || is_spared_in_quiet_time(manager, host) {
         return manager.note(host, HostReport::NotFenced);
     }
     manager.host(host).next_manual_fence = now.after_micros(MANUAL_PAUSE);

@@ -1,0 +1,56 @@
+//! Simulates a file whose worlds have shown no split brain, because each world leaves out part of the file.
+
+use super::Searches;
+use crate::internal::campaigns::{self, CampaignOptions, Seeds, Subject};
+use crate::internal::check::counterexample::Counterexample;
+use crate::internal::check::search::Answer;
+use crate::internal::describe::run::{refresh_story, violating_case};
+use crate::internal::supervisor::Update;
+use reports::proof::Simulated;
+use reports::results::CheckResult;
+use scenarios::acceptance::with_fixes;
+use scenarios::{Case, Experiment, Ruling, RunKind, Runner};
+use std::ops::Range;
+
+const SEEDS: Range<u64> = 0..40;
+
+impl Searches<'_> {
+    /// Replaces the verdict of the worlds if a run has a split brain that the file does not accept.
+    pub(super) fn add_simulation(&self, answer: &mut Answer) {
+        let (scenario, profile, mutant) = (self.file.scenario, self.file.profile, self.file.mutant);
+        let options = CampaignOptions {
+            property: self.file.only,
+            mutant,
+            ..CampaignOptions::new(Seeds::Range(SEEDS), self.options.threads)
+        };
+        let (prepare, go_on) = (|case: &mut Case<'_>| options.prepare(case), || !self.options.is_over(self.supervisor));
+        let mut runner = Runner::new(options.jobs);
+        (runner.prepare, runner.may_begin, runner.may_go_on) = (&prepare, &go_on, &go_on);
+        self.supervisor.update(Update::Step(format!("{}: simulating", Subject { scenario, profile })));
+        let experiment = Experiment::of(scenario, profile);
+        let judgement = experiment.find_split_brain(SEEDS, self.file.only, runner);
+
+        let derived = answer.proof.derived.as_mut().expect("the worlds are derived");
+        let Some(failure) = &judgement.failure else {
+            if judgement.ruling().is_green() {
+                derived.simulated = Some(Simulated::without_failure(SEEDS.end));
+            } else if answer.ruling.is_green() {
+                answer.ruling = Ruling::Unfinished;
+                reports::proof::leave_open(&mut answer.judged, "the simulation of the file has not finished");
+            }
+            return;
+        };
+        let fixes = if failure.run.kind == RunKind::Fixed { experiment.accepted_bugs() } else { Vec::new() };
+        let subject = Subject { scenario: &with_fixes(scenario, &fixes), profile };
+        let result = campaigns::describe_failure(subject, failure, &options, self.supervisor).result;
+        derived.simulated = Some(Simulated::with_failure(SEEDS.end, failure.run.seed, fixes));
+        answer.found = violating_case(&result, subject.scenario, profile, mutant).map(|case| {
+            let (_, mut trace) = scenarios::record(&Case { wanted: failure.property, ..case });
+            refresh_story(&mut trace);
+            Counterexample::of_run(trace)
+        });
+        let mut searched = answer.judged.searched.take();
+        searched.iter_mut().for_each(|searched| searched.complete = false);
+        (answer.judged, answer.ruling) = (CheckResult { searched, ..result }, Ruling::Violated);
+    }
+}

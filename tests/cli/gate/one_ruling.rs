@@ -1,0 +1,111 @@
+//! Files on which two parts of leaselab once ruled differently.
+
+use crate::support::own_file::again;
+use crate::support::{assert_has, cases, json, run, unwrapped};
+use leaselab::{Gate, ProfileName, Sim};
+use std::path::Path;
+
+fn change(folder: &Path, file: &str, from: &str, to: &str) {
+    let text = std::fs::read_to_string(folder.join(file)).unwrap();
+    assert!(text.contains(from), "{text}");
+    std::fs::write(folder.join(file), text.replace(from, to)).unwrap();
+}
+
+#[test]
+fn a_split_brain_in_a_hard_case_is_red_under_a_chosen_profile() {
+    let folder = cases("ruling-chosen-profile", "rulings");
+    let output = run(&folder, "gate two-writers-green.toml --profile sanlock_3_8_5 --quick", 1);
+    again(&folder, &output);
+    let gate = Gate::new([folder.join("two-writers-green.toml")]).profile(ProfileName::Sanlock385).quick();
+    assert!(!gate.run().unwrap().is_green());
+    let words = "what-if two-writers-green.toml --set io_timeout=10 --seeds 4 --profile sanlock_3_8_5";
+    assert_has(&run(&folder, words, 0), &["The gate fails with each setting"]);
+}
+
+#[test]
+fn a_reply_after_a_long_wait_may_be_late() {
+    let folder = cases("ruling-late-reply", "verdicts");
+    run(&folder, "simulate lvm-path-lost.toml --seeds 36..44", 0);
+}
+
+#[test]
+fn an_accepted_failure_does_not_hide_an_event_that_never_happens() {
+    let folder = cases("ruling-late-event", "verdicts");
+    for (words, status) in [("gate --quick", 1), ("simulate", 3)] {
+        let output = run(&folder, &format!("{words} accepted-late-event.toml --seeds 57..60"), status);
+        assert_has(&output, &["hang-up (line 14) never happened"]);
+    }
+}
+
+#[test]
+fn accepted_harm_is_measured_to_the_end_of_its_run() {
+    let folder = cases("ruling-accepted-harm", "verdicts");
+    for words in ["gate --quick", "simulate"] {
+        let output = run(&folder, &format!("{words} accepted-downtime.toml --seeds 2"), 0);
+        assert_has(&output, &["down", "lasted to the end of the run"]);
+    }
+}
+
+#[test]
+fn sim_fails_for_an_event_that_never_happens_and_only_warns_of_a_fault() {
+    let folder = cases("ruling-sim", "public");
+    let sim = Sim::new(folder.join("too-late.toml"));
+    assert_has(&sim.run(|it| it.run_to_end()).unwrap_err().to_string(), &["too-late.toml:", "power-loss"]);
+    sim.run(|it| it.step().map(drop)).expect("the test has ended the run, so the event was not due");
+
+    let rare = "run.duration = '1min'\nfaults.power-loss = { every = '200h' }";
+    let warnings = Sim::new(rare).run_with_warnings(|it| it.run_to_end()).unwrap();
+    assert!(warnings.iter().any(|it| it.contains("power-loss never happened")), "{warnings:?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_file_can_fail_only_for_split_brains_and_its_limits() {
+    let folder = cases("ruling-lesser", "new-user");
+    let (key, seeds) = ("lesser_violations = \"count\"", "--seeds 45..55");
+    let red = run(&folder, &format!("gate leader.toml {seeds}"), 1);
+    assert_has(&red, &[key]);
+    assert_has(&run(&folder, &format!("gate leader.toml {seeds} --property I-EX"), 0), &["The only check was"]);
+
+    change(&folder, "leader.toml", "[faults]", &format!("[expect]\n{key}\n[faults]"));
+    for command in ["gate", "simulate"] {
+        let output = run(&folder, &format!("{command} leader.toml {seeds} --json out.json --force"), 0);
+        assert_has(&output, &["only counted: ", "I-ANS in "]);
+        assert!(json(&folder.join("out.json"))["tested"][0]["counted"][0]["runs"].is_u64());
+    }
+    assert_has(&run(&folder, "simulate leader.toml --seed 51 --property I-ANS", 0), &["only counts"]);
+    let warnings = Sim::new(folder.join("leader.toml")).seed(51).run_with_warnings(|it| it.run_to_end()).unwrap();
+    assert_has(&warnings.concat(), &["I-ANS"]);
+
+    change(&folder, "leader.toml", "[faults]", "[faults]\nkill-daemon = { every = '2min', lasts = '2s..5s' }");
+    let red = run(&folder, "gate leader.toml --quick", 1);
+    assert!(!unwrapped(&red).contains(key), "{red}");
+    again(&folder, &red);
+    run(&folder, "simulate leader.toml --quiet --trace my.trace", 1);
+    run(&folder, "gate my.trace", 1);
+}
+
+#[test]
+fn the_manager_refuses_a_manual_fence_in_its_quiet_time() {
+    let folder = cases("ruling-quiet-time", "outside");
+    assert_has(&run(&folder, "gate fence-after-restart.toml --quick --seeds 1", 1), &["I-UP"]);
+    change(&folder, "fence-after-restart.toml", "\"200s\"", "\"450s\"");
+    change(&folder, "fence-after-restart.toml", "\"110s\"", "\"440s\"");
+    run(&folder, "simulate fence-after-restart.toml --seeds 2", 0);
+}
+
+#[test]
+fn a_pass_under_plain_libvirt_says_who_must_resume_the_vm() {
+    let (folder, words) = (cases("ruling-libvirt", "outside"), "simulate libvirt-paused.toml --seeds 2");
+    assert_has(&run(&folder, words, 0), &["virsh resume"]);
+    change(&folder, "libvirt-paused.toml", "\"libvirt\"", "\"ovirt\"");
+    assert!(!run(&folder, words, 0).contains("virsh"));
+}
+
+#[test]
+fn a_paused_vm_that_crashes_was_not_killed() {
+    let folder = cases("ruling-crashed-vm", "outside");
+    let output = run(&folder, "simulate retry-interval-longer-outage.toml --seed 0 --json out.json", 0);
+    assert!(!output.contains("vdsm killed"), "{output}");
+    assert_eq!(json(&folder.join("out.json"))["harm"][0]["vms"]["killed_while_paused"], 0);
+}
