@@ -355,7 +355,8 @@ fn is_only_counted(judged: &CheckResult) -> bool {
     let is_alone =
         |found: &ViolatedProperty| Some(&found.property) == judged.property.as_ref() && found.after.is_none();
     judged.property.as_deref().and_then(Property::from_id).is_some_and(is_lesser)
-        && judged.violations.iter().any(is_alone)
+        && (judged.violations.iter().any(is_alone)
+            || judged.searched.is_some() && judged.expected_properties.is_empty())
         && !judged.expected_properties.iter().any(|id| judged.property.as_deref() == Some(id))
 }
 

@@ -41,7 +41,7 @@ impl TestedIn {
 
 /// Whether a violation has ended the runs of a result, so that they say little about the faults and their harm.
 pub fn has_ended_early(judged: &CheckResult, tested: &Tested) -> bool {
-    judged.property.is_some() && (tested.accepted.is_none() || judged.standing == Expectation::Unexpected)
+    judged.property.is_some() && (!tested.has_whole_runs() || judged.standing == Expectation::Unexpected)
 }
 
 /// Returns the warnings about unsafe settings and, if a campaign has passed, about what that rests on.

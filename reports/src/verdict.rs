@@ -40,8 +40,8 @@ pub struct CampaignFacts<'a> {
     /// Whether the budget was spent before any of the seeds that were to follow the witnesses.
     pub has_only_witnesses: bool,
     pub(crate) gaps: Gaps,
-    /// Whether the runs went on past their accepted violations, so that each fault had its chance.
-    pub(crate) has_whole_runs: bool,
+    /// See [`Tested::has_whole_runs`].
+    pub has_whole_runs: bool,
     /// Whether the file names its profile.
     pub(crate) names_profile: bool,
     pub(crate) acceptance: Acceptance,
@@ -55,7 +55,7 @@ impl<'a> CampaignFacts<'a> {
         CampaignFacts {
             sanlock: scenario.external.as_ref().map(|real| real.0.name().to_owned()),
             gaps: Gaps::of(scenario, tested),
-            has_whole_runs: tested.is_some_and(|tested| tested.accepted.is_some()),
+            has_whole_runs: tested.is_some_and(Tested::has_whole_runs),
             names_profile: scenario.profile.is_some(),
             acceptance: campaign.profile.parse().map(|profile| Acceptance::of(scenario, profile)).unwrap_or_default(),
             ..CampaignFacts::without_file(campaign)

@@ -179,11 +179,11 @@ struct Changes {
 }
 
 impl Changes {
-    /// Reads `--with`, `--without` and `--no-reduction`. Fails if a name is unknown, or does not fit the profile.
-    fn of(arguments: &Arguments) -> Result<Changes, Misuse> {
+    /// Reads `--with`, `--without` and `--no-reduction`. Fails if a name is unknown, or does not fit the profile
+    /// of one of the `worlds`.
+    fn of(arguments: &Arguments, worlds: &[Scenario]) -> Result<Changes, Misuse> {
         let reduction = |word: &str| Reductions::NAMES.into_iter().find(|name| is_same_name(name, word));
         let reductions = format!("a reduction ({})", Reductions::NAMES.join(", "));
-        let profile = arguments.profile.unwrap_or(ProfileName::Hardened);
         // Each of the options for behaviours fits only one profile.
         let behaviour = |flag: &str, word: &str, wanted: ProfileName| {
             let Some(name) = Behaviours::names().find(|name| is_same_name(name, word)) else {
@@ -192,7 +192,9 @@ impl Changes {
                     if flag == "--without" { format!("; --no-reduction takes {reductions}") } else { String::new() };
                 return Err(Misuse::new(format_args!("{flag}: {error}{hint}")));
             };
-            if !crate::arguments::behaviours::fits(profile, wanted) {
+            let mut profiles =
+                worlds.iter().map(|world| arguments.profile.or(world.profile).unwrap_or(ProfileName::Hardened));
+            if let Some(profile) = profiles.find(|profile| !crate::arguments::behaviours::fits(*profile, wanted)) {
                 return Err(Misuse::new(format_args!("{flag}: expected --profile {wanted}, found {profile}")));
             }
             Ok(name.to_owned())
@@ -222,8 +224,8 @@ impl Changes {
 /// Runs `leaselab check`: searches each selected scenario, prints its result, and writes the requested files. Returns
 /// the exit status.
 pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misuse> {
-    let changes = Changes::of(arguments)?;
     let (worlds, skipped) = select_worlds(arguments)?;
+    let changes = Changes::of(arguments, &worlds)?;
     let worlds = arguments.settings.given().apply(worlds, arguments.profile)?;
     if arguments.settings.given().value().is_some() && worlds.iter().any(|world| world.check.is_some()) {
         screen.warn(harness::internal::input::settings::GivenSettings::UNUSED);

@@ -682,7 +682,7 @@ impl<'a> Series<'a> {
         };
         let judges_harm = !options.blind && options.property.is_none_or(|property| property == Property::Up);
         let mut facts = CampaignFacts::new(evidence, scenario, judges_harm.then_some(&self.tested));
-        (facts.guided, facts.policy) = (guided, options.policy);
+        (facts.guided, facts.policy, facts.has_whole_runs) = (guided, options.policy, self.tested.has_whole_runs());
         facts.has_only_witnesses = extent == Extent::Witnesses && options.budget.is_some() && lacks_other_seeds;
         if let Some(refused) = &self.refused {
             facts.refuse(violated_property(refused, 1));

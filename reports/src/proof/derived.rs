@@ -159,15 +159,18 @@ pub struct Simulated {
     pub seed: Option<u64>,
     /// The accepted bugs that were fixed in that run.
     pub fixes: Vec<&'static str>,
+    /// The invariant that was checked in place of those about split brains.
+    #[serde(skip)]
+    only: Option<Property>,
 }
 
 impl Simulated {
-    pub fn without_failure(seeds: u64) -> Simulated {
-        Simulated { seeds, seed: None, fixes: Vec::new() }
+    pub fn without_failure(seeds: u64, only: Option<Property>) -> Simulated {
+        Simulated { seeds, seed: None, fixes: Vec::new(), only }
     }
 
     pub fn with_failure(seeds: u64, seed: u64, fixes: Vec<&'static str>) -> Simulated {
-        Simulated { seeds, seed: Some(seed), fixes }
+        Simulated { seeds, seed: Some(seed), fixes, only: None }
     }
 }
 
@@ -230,8 +233,9 @@ impl Derivation {
             invariants.extend((!invariants.contains(id)).then_some(*id));
         }
         let _ = writeln!(text, "Invariants checked: {}.", invariants.join(", "));
-        if let Some(Simulated { seeds, seed: None, .. }) = self.simulated {
-            let _ = writeln!(text, "{seeds} simulated runs of the whole file had no unexpected split brain.");
+        if let Some(Simulated { seeds, seed: None, only, .. }) = self.simulated {
+            let what = only.map_or("split brain".to_owned(), |only| format!("violation of {only}"));
+            let _ = writeln!(text, "{seeds} simulated runs of the whole file had no unexpected {what}.");
         }
         text
     }

@@ -65,8 +65,10 @@ pub fn with_options(
 ) -> Result<Scenario, String> {
     let has_settings = !settings.0.is_empty();
     let profile = profile.filter(|_| is_own(scenario) || has_settings);
-    let scenario = with_harm_of_witness(profile.map_or_else(|| scenario.clone(), |it| under(scenario, it)));
-    if has_settings { scenario.to_judge_with(settings) } else { Ok(scenario) }
+    let named = |scenario: &Scenario| profile.map_or_else(|| scenario.clone(), |it| under(scenario, it));
+    let scenario = with_harm_of_witness(named(scenario));
+    // A setting can be what lets the file run under the profile.
+    if has_settings { scenario.to_judge_with(settings).map(|it| named(&it)) } else { Ok(scenario) }
 }
 
 /// A scenario with settings, under one profile.
@@ -189,13 +191,13 @@ impl<'a> Experiment<'a> {
     pub fn find_split_brain(&self, seeds: Range<u64>, only: Option<Property>, runner: Runner<'_>) -> Judgement {
         let own = self.acceptance().strictly();
         let acceptance = if only.is_some() { own } else { own.with_all_but_split_brains() };
-        let mut judgement = match self.search(runner).past(acceptance).first(&self.scenario, seeds.clone()) {
-            Some(found) => {
-                Judgement::of_split_brain(RunKind::Plain, found, "a violation that the file does not accept")
-            }
-            None => self.with_fixed_bugs(&seeds, runner),
-        };
-        judgement.is_cut = !(runner.may_begin)();
+        let mut judgement = self.gather(RunKind::Plain, seeds.clone(), runner, true, |id| {
+            Judgement::of_run(id, &self.scenario, &self.run_past(acceptance, id.seed, runner), false)
+        });
+        if judgement.failure.is_none() {
+            judgement.add(self.with_fixed_bugs(&seeds, runner));
+        }
+        judgement.is_cut |= !(runner.may_begin)();
         judgement
     }
 
@@ -224,11 +226,22 @@ impl<'a> Experiment<'a> {
         runner: Runner<'_>,
         stops_at_failure: bool,
     ) -> Judgement {
+        self.gather(kind, seeds, runner, stops_at_failure, |id| self.run(id, runner))
+    }
+
+    fn gather(
+        &self,
+        kind: RunKind,
+        seeds: impl Iterator<Item = u64> + Send,
+        runner: Runner<'_>,
+        stops_at_failure: bool,
+        run: impl Fn(RunId) -> Judgement + Sync,
+    ) -> Judgement {
         let is_over = AtomicBool::new(false);
         let ends = |run: &Judgement| stops_at_failure && run.ends_search();
         let runs =
             map_in_parallel(seeds, runner.jobs, &|| (runner.may_begin)() && !is_over.load(Ordering::Relaxed), |seed| {
-                let run = self.run(RunId { kind, seed }, runner);
+                let run = run(RunId { kind, seed });
                 is_over.fetch_or(ends(&run), Ordering::Relaxed);
                 run
             });
@@ -255,14 +268,18 @@ impl<'a> Experiment<'a> {
         judgement
     }
 
+    fn run_past(&self, acceptance: Acceptance, seed: u64, runner: Runner<'_>) -> RunReport {
+        let mut case = Case::new(&self.scenario, self.profile, seed);
+        (runner.prepare)(&mut case);
+        RunRequest::of(&case).past(acceptance).go_on(|_| (runner.may_go_on)()).run()
+    }
+
     /// A release of sanlock has a lesser bug in some hard case of almost any file. So under a release, only a split
     /// brain or forbidden harm fails.
     fn run_hard_case(&self, seed: u64, runner: Runner<'_>) -> Judgement {
         let own = self.acceptance();
         let acceptance = if self.profile.is_sanlock() { own.with_lesser() } else { own }.strictly();
-        let mut case = Case::new(&self.scenario, self.profile, seed);
-        (runner.prepare)(&mut case);
-        let report = RunRequest::of(&case).past(acceptance).go_on(|_| (runner.may_go_on)()).run();
+        let report = self.run_past(acceptance, seed, runner);
         let mut judgement = Judgement::of_run(RunId { kind: RunKind::Hard, seed }, &self.scenario, &report, false);
         let is_unnamed = report.accepted.first().is_some_and(|(symptom, _)| !own.strictly().names(symptom.property()));
         judgement.accepted_hard_cases = u64::from(report.is_expected && !is_unnamed);

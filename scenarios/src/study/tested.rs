@@ -26,6 +26,9 @@ pub struct Tested {
     /// In how many of them a fault hit a host that held a lease or ran a VM.
     runs_with_hit: u64,
     blind_spots: Vec<BlindSpot>,
+    /// How many of them no violation has ended. A stored result does not say.
+    #[serde(skip)]
+    whole_runs: u64,
     /// `None`: no run has gone past a violation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub accepted: Option<AcceptedRuns>,
@@ -91,6 +94,7 @@ impl Tested {
             return;
         }
         self.runs += 1;
+        self.whole_runs += u64::from(!report.ends_campaign());
         self.runs_with_hit += u64::from(report.has_hit_holder);
         if report.is_expected {
             self.accepted.get_or_insert_default().add(&AcceptedRuns::of(scenario, report));
@@ -175,9 +179,15 @@ impl Tested {
         counts.then(|| self.words(cause.unwrap_or(spot)))
     }
 
+    /// Whether the runs went on past their accepted violations, so that each fault had its chance.
+    pub fn has_whole_runs(&self) -> bool {
+        self.accepted.is_some() || self.has_runs() && self.whole_runs == self.runs
+    }
+
     /// Adds the runs of later seeds.
     pub fn merge(&mut self, later: &Tested) {
         self.runs += later.runs;
+        self.whole_runs += later.whole_runs;
         self.runs_with_hit += later.runs_with_hit;
         if let Some(later) = &later.accepted {
             self.accepted.get_or_insert_default().add(later);

@@ -50,3 +50,25 @@ fn a_host_id_that_no_world_has_is_listed() {
     let Checked { text, derived, .. } = Checked::of(&cases("whole-file-id", "check"), "last-id.toml --budget 1s");
     assert!(derived["unused"].to_string().contains("id"), "{text}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn an_event_that_is_in_no_world_and_in_no_run_is_no_pass() {
+    let folder = cases("whole-file-late", "check");
+    let text = "run = { profile = 'sanlock_5_1', duration = '5min' }\ncluster.hosts = 2\nlockspace = [{ leases = 'caw' }]\n\
+                faults.power-loss = { every = '5min' }\nevent = [{ at = '20min', host = 'A', do = 'hang-up' }]";
+    std::fs::write(folder.join("my.toml"), text).unwrap();
+    assert_has(&run(&folder, "check my.toml", 3), &["hang-up (line 5) is in no world, and happened in no run"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_search_says_which_violation_it_has_looked_for_or_only_counts() {
+    let folder = cases("whole-file-counted", "rulings");
+    assert_has(&run(&folder, "check split.toml --property I-AGREE", 3), &["no unexpected violation of I-AGREE"]);
+    let text =
+        "run = { profile = 'sanlock_3_8_5', duration = '5min' }\ncluster.hosts = 2\nexpect.lesser_violations = 'count'";
+    std::fs::write(folder.join("my.toml"), text).unwrap();
+    assert_has(&run(&folder, "check my.toml", 0), &["which the file only counts"]);
+    run(&folder, "check my.toml --with own_vote --property I-AGREE", 0);
+}

@@ -53,10 +53,14 @@ fn accepting(mut file: UsersFile, way: u64) -> UsersFile {
 }
 
 impl Trial {
-    fn new(name: &str, file: UsersFile) -> Trial {
-        let folder = folder(name);
+    fn new(name: &str, mut file: UsersFile) -> Trial {
+        let (folder, bare) = (folder(name), file.bare_text());
+        std::fs::write(folder.join("bare.toml"), &bare).unwrap();
+        // `--set` also lengthens the runs if it delays a failover.
+        let bare = Scenario::parse("my", "my.toml", &bare).unwrap();
+        let with_setting = scenarios::with_options(&bare, Some(file.profile), &file.set().parse().unwrap()).unwrap();
+        file.lines[0] = format!("run.duration = '{}ms'", with_setting.run.duration.low / 1000);
         std::fs::write(folder.join("named.toml"), file.text()).unwrap();
-        std::fs::write(folder.join("bare.toml"), file.bare_text()).unwrap();
         let options = format!("--profile {} --set {}", file.profile, file.set());
         Trial { file, folder, options, broken: Vec::new() }
     }
@@ -163,7 +167,9 @@ impl Trial {
     }
 
     fn test_late_event(&mut self) {
-        for command in ["gate named.toml --quick", "simulate named.toml --quiet"] {
+        for command in
+            ["gate named.toml --quick", "gate named.toml --quick --property I-EX", "simulate named.toml --quiet"]
+        {
             let ruled = self.rule(&format!("{command} --seeds {SEEDS:?}"));
             self.require("an event that never happens is no pass", ruled.status != 0, &ruled.text);
         }

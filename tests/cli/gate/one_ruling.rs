@@ -20,6 +20,9 @@ fn a_split_brain_in_a_hard_case_is_red_under_a_chosen_profile() {
     assert!(!gate.run().unwrap().is_green());
     let words = "what-if two-writers-green.toml --set io_timeout=10 --seeds 4 --profile sanlock_3_8_5";
     assert_has(&run(&folder, words, 0), &["The gate fails with each setting"]);
+
+    change(&folder, "two-writers-green.toml", "name = \"vg0\"", "name = \"vg0\", lock_args = \"caw\"");
+    run(&folder, "gate two-writers-green.toml --profile sanlock_3_8_5 --set lock_args=nocaw --quick", 1);
 }
 
 #[test]
@@ -31,8 +34,14 @@ fn a_reply_after_a_long_wait_may_be_late() {
 #[test]
 fn an_accepted_failure_does_not_hide_an_event_that_never_happens() {
     let folder = cases("ruling-late-event", "verdicts");
-    for (words, status) in [("gate --quick", 1), ("simulate", 3)] {
-        let output = run(&folder, &format!("{words} accepted-late-event.toml --seeds 57..60"), status);
+    // Of these seeds, only the witness 59 has the accepted violation.
+    for (words, status) in [
+        ("gate --quick --seeds 57..60", 1),
+        ("gate --quick --seeds 58..59", 1),
+        ("gate --quick --seeds 57..60 --property I-EX", 1),
+        ("simulate --seeds 57..60", 3),
+    ] {
+        let output = run(&folder, &format!("{words} accepted-late-event.toml"), status);
         assert_has(&output, &["hang-up (line 14) never happened"]);
     }
 }

@@ -87,8 +87,9 @@ impl GateCheck<'_> {
             _ if answer.is_some() => {
                 let only = match answer.as_ref().map(|answer| &answer.proof.rules[..]) {
                     Some([id])
-                        if judged.property.as_deref() == Some(id)
-                            && Property::from_id(id).is_some_and(|it| it.rule().is_split_brain) =>
+                        if scenario.check.is_none()
+                            || judged.property.as_deref() == Some(id)
+                                && Property::from_id(id).is_some_and(|it| it.rule().is_split_brain) =>
                     {
                         format!(" --property {id}")
                     }

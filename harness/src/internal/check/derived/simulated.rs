@@ -32,11 +32,20 @@ impl Searches<'_> {
 
         let derived = answer.proof.derived.as_mut().expect("the worlds are derived");
         let Some(failure) = &judgement.failure else {
-            if judgement.ruling().is_green() {
-                derived.simulated = Some(Simulated::without_failure(SEEDS.end));
-            } else if answer.ruling.is_green() {
-                answer.ruling = Ruling::Unfinished;
-                reports::proof::leave_open(&mut answer.judged, "the simulation of the file has not finished");
+            let is_in_no_world = |what: &&String| derived.not_searched.iter().any(|word| what.starts_with(word));
+            let open = match judgement.gaps.never_happened.iter().find(is_in_no_world) {
+                _ if judgement.ruling() == Ruling::Unfinished => {
+                    Some((Ruling::Unfinished, "the simulation of the file has not finished".to_owned()))
+                }
+                untested => {
+                    derived.simulated = Some(Simulated::without_failure(SEEDS.end, self.file.only));
+                    untested
+                        .map(|what| (Ruling::NotExercised, format!("{what} is in no world, and happened in no run")))
+                }
+            };
+            if let Some((ruling, why)) = open.filter(|_| answer.ruling.is_green()) {
+                answer.ruling = ruling;
+                reports::proof::leave_open(&mut answer.judged, &why);
             }
             return;
         };
