@@ -200,7 +200,7 @@ fn test_files(files: Range<u64>) {
 #[test]
 #[ignore = "slow"]
 fn the_laws_hold_on_generated_files() {
-    test_files(0..width(8, depth(16, 60)));
+    test_files(12..12 + width(8, depth(16, 60)));
 }
 
 mod on_request {
