@@ -4,6 +4,7 @@ use model::checker::plan::Plan;
 use model::checker::{Space, ballots::Ballots, cluster::Cluster, contender::Contender};
 use model::checker::{lvm::Lvm, pool::Pool, timed::Timed};
 use model::{Event, Instant, Sink};
+use scenarios::acceptance::counts_lesser;
 use scenarios::{Case, ProfileName, RandomStream, Scenario, simulate};
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -56,7 +57,10 @@ impl Observer {
         for profile in scenario.judged_profiles() {
             let case = Case::new(scenario, profile, 0);
             case.setup.check(&case.limits).ok()?;
-            all.course.push(format!("{:?}", (scenario.expected(profile), scenario.beyond, &scenario.pinned)));
+            all.course.push(format!(
+                "{:?}",
+                (scenario.expected(profile), scenario.beyond, &scenario.pinned, counts_lesser(scenario))
+            ));
             let Some(check) = &scenario.check else {
                 let mut requests = Requests(Vec::new());
                 let outcome = simulate(scenario, profile, 0, &mut requests);
