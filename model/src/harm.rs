@@ -38,6 +38,8 @@ pub struct RunHarm {
     pub shared_writes: Vec<SharedWrite>,
     /// In the order of their first errors.
     pub failed_writes: Vec<FailedWrites>,
+    /// Whether a write reached a volume after its host had lost the lock.
+    pub has_unlocked_write: bool,
 }
 
 impl RunHarm {
@@ -284,6 +286,12 @@ impl HarmMeter {
                 if Protected::Volume(lock).is_measured(setup) =>
             {
                 self.count_failed_write(at, Protected::Volume(lock), host);
+            }
+            Event::VolumeWrite { host, lock, stage: WriteStage::Landed, .. }
+                if Protected::Volume(lock).is_measured(setup) =>
+            {
+                let mut holders = self.holders.of(Protected::Volume(lock)).iter();
+                self.harm.has_unlocked_write |= holders.any(|holder| holder.host == host && holder.is_killed);
             }
             Event::GuestTold { host, process, failed: true, .. } => {
                 self.count_failed_write(at, Protected::Machine(process), host);

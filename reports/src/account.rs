@@ -37,7 +37,7 @@ mod words;
 
 pub use advice::advice;
 #[doc(hidden)]
-pub use advice::{advice_for_lvm, longest_reconnect, price_of_nfs_4, surviving_io_timeout, tune_command};
+pub use advice::{advice_for_lvm, longest_reconnect, price_of_nfs_4, tune_command};
 pub use aftermath::aftermath;
 pub use assumptions::BrokenAssumption;
 pub use ballots::{BallotPicture, PictureCell, PictureRow};

@@ -2,13 +2,11 @@
 
 use crate::results::{CheckResult, Expectation};
 use crate::{accepted, assumed};
-use explain::weak_points::newcomer_needs_no_fault;
 use lease_core::printable::shown;
+use scenarios::origin::is_of_user;
 use scenarios::{ProfileName, Scenario, Tested};
 use serde::{Deserialize, Serialize};
-
-/// The weak point by which a host that has just joined waits too briefly for an owner.
-const NEWCOMER: &str = "owner_io_timeout";
+use tune::hazard::{Hazard, hazards};
 
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct TestedIn {
@@ -63,43 +61,10 @@ pub fn conditions(scenario: &Scenario, profile: ProfileName) -> impl Iterator<It
     unsafe_settings(scenario, profile).into_iter().chain(assumed::warnings(scenario, profile))
 }
 
-/// Returns a warning if a user's file has timeouts with which its release of sanlock can give a lease two owners without
-/// any fault. Its runs show that only if a host joins at a bad moment.
+/// Returns the warnings about the hazards of a user's file. `None`: it has none.
 pub fn unsafe_settings(scenario: &Scenario, profile: ProfileName) -> Option<String> {
-    let (io_timeout, watchdog) = timeouts_of_early_takeover(scenario, profile)?;
-    (!scenario.is_in_catalogue()).then(|| {
-        format!(
-            "Warning: io_timeout {io_timeout} is not safe with sanlock 5.1.1 and a watchdog timeout of {watchdog} s. A \
-             host that has just joined can take the lease of a healthy host, and both keep it. Keep the io_timeout \
-             below half of the watchdog timeout. More: leaselab explain {NEWCOMER}"
-        )
-    })
-}
-
-/// Returns the longest io_timeout of an owner for which a newcomer with sanlock 5.1.1 waits too briefly, and the
-/// watchdog timeout of that newcomer. Both are in seconds.
-#[doc(hidden)]
-pub fn timeouts_of_early_takeover(scenario: &Scenario, profile: ProfileName) -> Option<(u64, u64)> {
-    let is_fixed = scenario.behaviours.with.iter().any(|name| name == NEWCOMER);
-    // lvmlockd does not wait for an owner, and the times of a world are not those of a real cluster.
-    if is_fixed || !scenario.lvm.is_empty() || scenario.check.is_some() {
-        return None;
-    }
-    let mut longest = None;
-    for newcomer in &scenario.hosts {
-        let release = scenarios::profile_of_host(newcomer, profile);
-        let (ProfileName::Sanlock51, Some(watchdog)) = (release, newcomer.watchdog) else { continue };
-        let owners = scenario.hosts.iter().filter(|owner| owner.label != newcomer.label);
-        let of_owners = owners.map(|owner| owner.io_timeout.high).max()?;
-        for lockspace in scenario.resources.iter().map(|resource| usize::from(resource.lockspace)) {
-            let io_timeout = scenario.own_io_timeout(lockspace).map_or(of_owners, u64::from);
-            if scenario.lockspaces[lockspace].format.has_timeout() && newcomer_needs_no_fault(io_timeout, watchdog.low)
-            {
-                longest = longest.max(Some((io_timeout, watchdog.low)));
-            }
-        }
-    }
-    longest
+    let warnings = hazards(scenario, profile).iter().map(Hazard::warning).collect::<Vec<_>>();
+    (!warnings.is_empty() && is_of_user(scenario)).then(|| warnings.join(" "))
 }
 
 /// Returns a line for each warning, with its scenario. One that holds under several profiles stands once.

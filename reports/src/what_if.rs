@@ -20,17 +20,16 @@ use crate::results::CampaignVerdict;
 use model::harm::Kill;
 use model::history::Property;
 use model::holders::Protected;
+use scenarios::acceptance::{counts_lesser, is_lesser};
 use scenarios::{Judgement, Ruling, Scenario, Tested, Wait, moments, unused};
 use serde::Serialize;
+use tune::hazard::Kind as Hazard;
 
 /// The invariants behind `restart_within` and `active_within`.
 const LIMITS_ON_TIME: [Property; 2] = [Property::Up, Property::Reactivation];
 
 /// The normal distribution has 95 % of its values within this many standard deviations.
 const SPREAD: f64 = 1.96;
-
-/// Kill commands whose times differ by at most this many microseconds count as equal.
-const KILL_COMMAND_SLACK: u64 = 10_000_000;
 
 /// A figure with its interval.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize)]
@@ -139,21 +138,24 @@ pub struct Figure {
 pub struct Column {
     /// The settings, as the user wrote them.
     pub settings: String,
-    /// The longest io_timeout of the hosts with these settings, in seconds.
+    /// The longest io_timeout in effect with these settings, in seconds.
     pub io_timeout: u32,
     /// Whether that io_timeout survives the outage that [`Comparison::advice`] is about. True if there is no advice.
     pub is_enough: bool,
+    /// The hazards that the file or another choice lacks. The next three fields, and `adoption_fails`, are views of them.
+    #[serde(skip)]
+    pub hazards: Vec<Hazard>,
     /// Whether I/O waits so long for the storage that the watchdog can reset hosts.
     pub can_reset_hosts: bool,
     /// Any other harm that the settings allow in another failure, as a clause.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hazard: Option<&'static str>,
+    /// Whether the watchdog's timeout is too short for a real host.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub watchdog_too_short: bool,
     /// The longest timeout of the hosts' watchdogs, in seconds.
     #[serde(skip)]
     pub watchdog: u32,
-    /// Whether that is too short for a real host.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub watchdog_too_short: bool,
     /// Sentences about why the runs have not tested these settings. Empty: they have.
     pub not_tested: Vec<String>,
     /// The runs with more harm than `never` and `max_downtime` allow. `None`: the scenario has neither.
@@ -168,9 +170,6 @@ pub struct Column {
     /// Whether the gate has found a split brain that the file does not accept.
     #[serde(skip)]
     pub gate_has_split_brain: bool,
-    /// Whether leases use compare-and-write.
-    #[serde(skip)]
-    pub is_caw: bool,
     /// Whether lvmlockd has `--adopt 1`, although its release then hangs or a group with `persist` becomes unusable.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub adoption_fails: bool,
@@ -183,12 +182,6 @@ pub struct Column {
     /// Whether its harm may be smaller only because power management leaves a fenced host running.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub cannot_fence: bool,
-    /// The mean time of the kill command of each volume group. `None`: it has none.
-    #[serde(skip)]
-    pub kill_command_micros: Vec<Option<u64>>,
-    /// Whether it drops a kill command of the file, or makes it much slower.
-    #[serde(skip)]
-    pub weakens_kill_command: bool,
     /// Whether a host lost its leases in any run, and was not reset afterwards.
     #[serde(skip)]
     pub outlives_locks: bool,
@@ -227,6 +220,12 @@ pub struct Column {
     /// The volumes to which a write failed. `None`: the runs had no volumes. A VM counts as `paused` instead.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub volumes_with_failed_writes: Option<Estimate>,
+    /// The share of the runs in which a write reached a volume that had lost its lock. `None`: they had no volumes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unlocked_writes: Option<Estimate>,
+    /// The share of the runs with a lesser violation. `None`: the file does not count them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lesser_violations: Option<Estimate>,
 }
 
 /// Returns a ruling about runs as JSON has it.
@@ -237,18 +236,6 @@ fn verdict_of(ruling: Ruling) -> CampaignVerdict {
         Ruling::Unfinished => CampaignVerdict::Undecided,
         _ => CampaignVerdict::Violated,
     }
-}
-
-/// See [`Column::kill_command_micros`].
-fn kill_commands(scenario: &Scenario) -> Vec<Option<u64>> {
-    scenario.lvm.groups.iter().map(|group| group.kill_command.map(|takes| takes.low.midpoint(takes.high))).collect()
-}
-
-/// Whether a group lacks the kill command that it has in `other`, or has a much slower one.
-fn is_weaker(own: &[Option<u64>], other: &[Option<u64>]) -> bool {
-    own.iter().zip(other).any(|(own, other)| {
-        other.is_some_and(|other| own.is_none_or(|own| own.saturating_sub(other) > KILL_COMMAND_SLACK))
-    })
 }
 
 fn outlives_locks(run: &Harm) -> bool {
@@ -277,6 +264,7 @@ impl Column {
             settings,
             io_timeout: 0,
             is_enough: true,
+            hazards: Vec::new(),
             can_reset_hosts: false,
             hazard: None,
             watchdog: 0,
@@ -288,13 +276,10 @@ impl Column {
             verdict: None,
             gate: None,
             gate_has_split_brain: false,
-            is_caw: false,
             adoption_fails: false,
             needs_fencing: false,
             fences_itself: false,
             cannot_fence: false,
-            kill_command_micros: kill_commands(variant),
-            weakens_kill_command: is_weaker(&kill_commands(variant), &kill_commands(original)),
             outlives_locks: runs.iter().any(outlives_locks),
             lost_leases: Estimate::lost_leases(runs),
             lost_leases_at_logged_moment: None,
@@ -312,6 +297,23 @@ impl Column {
             two_owners_seconds: mean(|run| run.two_owners as f64 / 1e6),
             volumes_written_twice: has_volumes.then(|| mean(|run| run.written_twice as f64)),
             volumes_with_failed_writes: has_volumes.then(|| mean(|run| pairs::failing_volumes(run).len() as f64)),
+            unlocked_writes: has_volumes.then(|| Estimate::share(runs, |run| run.details.has_unlocked_write)),
+            lesser_violations: counts_lesser(variant)
+                .then(|| Estimate::share(runs, |run| run.violated.iter().any(|it| is_lesser(*it)))),
+        }
+    }
+
+    /// Adds `all` hazards of its settings. Those that are `common` to the file and all choices are only warnings.
+    pub fn with_hazards(self, all: &[Hazard], common: &[Hazard]) -> Column {
+        let hazards = all.iter().copied().filter(|it| !common.contains(it)).collect::<Vec<_>>();
+        let has_own_key = |it: &&Hazard| matches!(it, Hazard::LongWait | Hazard::ShortWatchdog | Hazard::AdoptionFails);
+        Column {
+            can_reset_hosts: hazards.contains(&Hazard::LongWait),
+            hazard: hazards.iter().find(|it| !has_own_key(it)).map(|it| it.words()),
+            watchdog_too_short: all.contains(&Hazard::ShortWatchdog),
+            adoption_fails: all.contains(&Hazard::AdoptionFails),
+            hazards,
+            ..self
         }
     }
 
@@ -341,19 +343,6 @@ impl Column {
         (self.two_owners_seconds.value, self.split_brains.value, self.gate_has_split_brain)
     }
 
-    /// Whether volumes lost their locks with a weaker kill command than the `other` column's.
-    fn protects_less_than(&self, other: &Column) -> bool {
-        self.availability.kills > 0 && self.lost_leases.value > 0.0 && self.has_weaker_kill_command(other)
-    }
-
-    fn has_weaker_kill_command(&self, other: &Column) -> bool {
-        is_weaker(&self.kill_command_micros, &other.kill_command_micros)
-    }
-
-    fn is_hazardous(&self) -> bool {
-        self.can_reset_hosts || self.hazard.is_some()
-    }
-
     fn is_tested(&self) -> bool {
         self.not_tested.is_empty()
     }
@@ -366,10 +355,6 @@ impl Column {
     /// Whether no run lost its leases or had a split brain, and the io_timeout survives the outages of the logs.
     fn keeps_leases(&self) -> bool {
         self.is_enough && self.lost_leases.value == 0.0 && self.split_brains.value == 0.0
-    }
-
-    fn keeps_leases_of_incident(&self) -> bool {
-        self.lost_leases_at_logged_moment.is_some() && self.keeps_leases()
     }
 
     /// Whether no run lost anything. A machine that was only paused and went on counts as saved, although it was down.
@@ -442,6 +427,9 @@ pub struct Comparison {
     /// Its longest timeout of a watchdog, in seconds.
     #[serde(skip)]
     pub watchdog: u32,
+    /// Its hazards.
+    #[serde(skip)]
+    pub hazards: Vec<Hazard>,
     /// Two or more choices of settings.
     pub columns: Vec<Column>,
     pub differences: Differences,
@@ -466,7 +454,7 @@ impl Comparison {
         (all["format"], all["version"], all["answer"]) = ("leaselab-what-if".into(), 1.into(), self.headline().into());
         all["harm"] = self.worst().into();
         (all["pairs"], all["cautions"]) = (self.pairs().into(), self.cautions().into());
-        all["best"] = self.winner().map(|index| self.columns[index].settings.clone()).into();
+        all["best"] = self.best().map(|index| self.columns[index].settings.clone()).into();
         format!("{all:#}\n")
     }
 }

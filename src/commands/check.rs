@@ -297,8 +297,9 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         if arguments.prove {
             subject.prove(&mut answer, &search_options, &Progress::of_steps(screen.is_quiet));
         }
+        let searched = if screen.is_quiet { None } else { output::cause(&answer, &subject, run_files.has_pages()) };
         if !only_sums_up {
-            print_answer(&answer, &subject, &again, arguments, screen)?;
+            print_answer((&answer, searched.as_ref()), &subject, &again, arguments, screen)?;
         }
         for warning in answer.warnings(scenario) {
             screen.warn(&warning);
@@ -307,7 +308,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
             let broken = Account::of_run(&trace, &interrupt::may_go_on).ok().and_then(|it| it.broken_assumption);
             scope.broken_assumptions.extend(broken.map(|broken| AssumptionBrokenIn::new(&answer.judged, broken)));
             let search = &(answer.proof.first_lines() + &answer.proof.finder_lines(answer.states()));
-            let about = About { search, ..About::new(&again) };
+            let about = About { search, searched: searched.as_ref(), ..About::new(&again) };
             write_run_files(&mut answer.judged, &trace, about, &Invocation::default(), &run_files, screen)?;
         }
         screen.say(if is_alone || only_sums_up { "" } else { "\n" })?;
@@ -405,7 +406,7 @@ fn explain_missing_files(judged: &[CheckResult], arguments: &Arguments, screen: 
 
 /// Prints the result of one search. `again` is the command that reproduces its violation.
 fn print_answer(
-    answer: &Answer,
+    (answer, searched): (&Answer, Option<&remedies::Remedies>),
     subject: &FileSubject<'_>,
     again: &str,
     arguments: &Arguments,
@@ -413,7 +414,7 @@ fn print_answer(
 ) -> Result<(), Misuse> {
     let (detail, invocation) = (arguments.detail, arguments.invocation(subject.scenario));
     let severity = colour::severity(std::slice::from_ref(&answer.judged));
-    screen.with_headline(severity).prose(&brief_text(answer, subject, &invocation, again, detail))?;
+    screen.with_headline(severity).prose(&brief_text((answer, searched), subject, &invocation, again, detail))?;
     if detail.verbose {
         screen.lines(&format!("\n{}", verbose_text(answer)))?;
     }

@@ -34,8 +34,7 @@ use std::cell::OnceCell;
 use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
-use tune::advice::{Advice, watchdog_warning};
-use tune::hazard::{Hazard, is_open_to_newcomers};
+use tune::advice::Advice;
 use tune::scripted;
 
 /// So many of the seeds also replay an incident at its logged moment.
@@ -68,7 +67,7 @@ pub(crate) struct Arguments {
     #[arg(long, alias = "length", value_name = "D", value_parser = duration)]
     outage: Option<Duration>,
     /// The seeds to run for each configuration. B is excluded; a single number N means 0..N. A sweep runs 200 seeds by
-    /// default, 40 if its files set limits, and 10 in a grid [default: 0..1000]
+    /// default, 40 if its files set limits, and 10 in a grid, but more at the edges of the good values [default: 0..1000]
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     seeds: Option<Range<u64>>,
     /// The sanlock to simulate; overrides the profile under [run]. A configuration that needs sanlock 5 selects
@@ -99,8 +98,20 @@ impl Arguments {
         self.seeds.clone().unwrap_or(0..SEEDS)
     }
 
-    fn is_swept(&self, key: &str) -> bool {
-        Settings(self.sweep.iter().map(|values| (values.key.clone(), String::new())).collect()).value(key).is_some()
+    /// Returns the swept keys, without values.
+    fn swept(&self) -> Settings {
+        Settings(self.sweep.iter().map(|values| (values.key.clone(), String::new())).collect())
+    }
+
+    /// Describes a scenario as it has run.
+    fn title_of(&self, scenario: &Scenario) -> String {
+        match (scenario.title(), self.outage) {
+            (title, Some(length)) => format!("{title} Here, each outage lasts {} s instead.", length.as_secs_f64()),
+            (title, None) if self.swept().value(LENGTH_KEY).is_some() => {
+                format!("{title} Here, the length of the outage varies.")
+            }
+            (title, None) => title.to_owned(),
+        }
     }
 
     /// Returns a runner that an interrupt stops.
@@ -169,11 +180,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         json.write_text(&comparison.json())?;
     }
     if let Some(page) = page {
-        let mut title = scenario.title().to_owned();
-        if let Some(length) = arguments.outage {
-            title += &format!(" Here, each outage lasts {} s instead.", length.as_secs_f64());
-        }
-        page.write_text(&page::what_if::page(&shown, &title, &command_line()))?;
+        page.write_text(&page::what_if::page(&shown, &arguments.title_of(scenario), &command_line()))?;
         screen.say(&format!("Page: {}\n", page.path().display()))?;
     }
     Ok(0)
@@ -210,7 +217,7 @@ struct Work<'a> {
     draws_moment: bool,
     advice: Option<Advice>,
     /// Cached, because finding them visits every variant, and a grid has up to 1,000.
-    common_hazards: OnceCell<Vec<Hazard>>,
+    common_hazards: OnceCell<Vec<tune::hazard::Kind>>,
 }
 
 impl<'a> Work<'a> {
@@ -239,53 +246,10 @@ impl<'a> Work<'a> {
         })
     }
 
-    /// Returns the warning with the lowest limit for an io_timeout that is compared or suggested. `None`: none needs one.
-    fn io_timeout_warning(&self) -> Option<String> {
-        let given = self.advice.as_ref().filter(|it| !is_open_to_newcomers(self.scenario, self.profile, it.io_timeout));
-        let suggested = given.map(Advice::longest_suggested);
-        let compared = self.variants.iter().map(|variant| (variant, scripted::io_timeout(variant)));
-        let all = compared.chain(suggested.map(|io_timeout| (self.scenario, io_timeout)));
-        let warnings = all.filter_map(|(scenario, io_timeout)| {
-            // A watchdog that is too short for any io_timeout has its own warning.
-            let watchdog = Some(scripted::setting(scenario).watchdog).filter(|it| watchdog_warning(*it).is_none())?;
-            Some((watchdog as u32, timeout_advice::warning(scenario, io_timeout)?))
-        });
-        warnings.min().map(|(_, warning)| warning)
-    }
-
-    /// The figures assume the shortest compared watchdog timeout that is safe with the advice, or else the file's.
-    fn text_of_advice(&self, advice: &Advice) -> String {
-        let watchdog_of = |scenario| scripted::setting(scenario).watchdog;
-        let io_timeout = advice.io_timeout;
-        let (open, safe): (Vec<_>, Vec<_>) =
-            self.variants.iter().partition(|it| is_open_to_newcomers(it, self.profile, io_timeout));
-        let watchdog = safe.into_iter().map(watchdog_of).reduce(f64::min).unwrap_or(watchdog_of(self.scenario));
-        let mut text = timeout_advice::paragraph(advice, self.scenario, watchdog);
-        if advice.raises() && self.file_and_variants().any(|it| watchdog_of(it) != watchdog) {
-            text += &format!(" These figures assume a watchdog timeout of {watchdog} s.");
-        }
-        if !open.is_empty() {
-            let short = 2 * io_timeout;
-            text += &format!(
-                " With sanlock 5.1.1, do not combine io_timeout {io_timeout} with a watchdog timeout of {short} s or \
-                 less: two hosts could own one lease."
-            );
-        }
-        text
-    }
-
     /// Returns the comparison before any run.
     fn empty_comparison(&self) -> Comparison {
         let Work { arguments, scenario, variants, advice, .. } = self;
-        let watchdog = variants.iter().map(|variant| scripted::setting(variant).watchdog).fold(f64::MAX, f64::min);
-        let of_timeouts = [self.io_timeout_warning(), watchdog_warning(watchdog)].into_iter().flatten();
-        let is_safe = |advice: &&Advice| !is_open_to_newcomers(scenario, self.profile, advice.io_timeout);
-        let refused = advice.as_ref().filter(|advice| !is_safe(advice)).map(|advice| {
-            let needed = advice.io_timeout;
-            format!(
-                "This outage needs io_timeout {needed}, which is unsafe with 5.1.1 and the file's watchdog timeout."
-            )
-        });
+        let watchdog = scripted::slowest(scenario).watchdog;
         Comparison {
             scenario: scenario.name.clone(),
             profile: self.profile.id(),
@@ -294,14 +258,14 @@ impl<'a> Work<'a> {
             has_volumes: !scenario.lvm.is_empty(),
             is_incident: scenario.incident.as_ref().is_some_and(|incident| incident.lost),
             draws_moment: self.draws_moment,
-            advice: advice.as_ref().filter(is_safe).map(|advice| Recommendation {
+            advice: advice.as_ref().filter(|it| self.is_safe(it)).map(|advice| Recommendation {
                 io_timeout: advice.io_timeout,
                 survives_all: advice.outlasting.is_none(),
-                text: self.text_of_advice(advice),
+                text: timeout_advice::paragraph(advice, scenario, watchdog),
             }),
-            warnings: of_timeouts
-                .chain(refused)
-                .chain(self.warnings_of_hazards())
+            warnings: self
+                .warnings_of_hazards()
+                .into_iter()
                 .chain(unused(scenario).iter().filter(|key| !key.is_impossible_fence()).map(Unused::to_string))
                 .chain(self.warnings_of_fencing())
                 .chain(timeout_advice::of_servers(scenario))
@@ -309,8 +273,9 @@ impl<'a> Work<'a> {
                 .chain(words::drawn(&self.choices))
                 .collect(),
             kinds_of_lease: words::kinds_of_lease(self, true),
-            io_timeout: scripted::io_timeout(scenario),
-            watchdog: scripted::setting(scenario).watchdog as u32,
+            io_timeout: scripted::longest_io_timeout(scenario),
+            watchdog: watchdog as u32,
+            hazards: hazards::kinds(scenario, self.profile),
             columns: Vec::new(),
             differences: Differences::default(),
         }
@@ -360,23 +325,15 @@ impl<'a> Work<'a> {
 
     /// Adds to a column what follows from the settings of its `variant` without any run.
     fn with_timeouts(&self, column: Column, variant: &Scenario) -> Column {
-        let (setting, io_timeout) = (scripted::setting(variant), scripted::io_timeout(variant));
-        let (groups, hazards) = (&variant.lvm.groups, self.hazards_of(variant));
-        let has_no_mark = |it: &&Hazard| !matches!(it, Hazard::LongWait | Hazard::ShortWatchdog);
-        let hangs = variant.lvm.release.hangs_in_adoption();
+        let io_timeout = scripted::longest_io_timeout(variant);
         Column {
             io_timeout,
             is_enough: self.advice.as_ref().is_none_or(|advice| advice.is_met_by(io_timeout)),
-            is_caw: variant.formats_under(self.profile).any(|format| format.is_caw()),
-            adoption_fails: groups.iter().any(|group| group.adopt && (group.persist || hangs)),
             needs_fencing: lacks_timeout(variant),
             fences_itself: lacks_timeout(variant) && !stays_blocked(variant),
             cannot_fence: self.cannot_fence(variant),
-            can_reset_hosts: hazards.contains(&Hazard::LongWait),
-            hazard: hazards.iter().find(has_no_mark).map(|it| it.words()),
-            watchdog: setting.watchdog as u32,
-            watchdog_too_short: watchdog_warning(setting.watchdog).is_some(),
-            ..column
+            watchdog: scripted::slowest(variant).watchdog as u32,
+            ..column.with_hazards(&hazards::kinds(variant, self.profile), self.common_hazards())
         }
     }
 }
@@ -437,12 +394,13 @@ fn advice_for(scenario: &Scenario, variants: &[Scenario], outage: Option<Duratio
     let outages = scripted::outages(variants.first()?);
     match (&scenario.incident, outage) {
         (Some(_), None) => timeout_advice::for_incident(scenario),
-        (Some(_), Some(_)) => Advice::of(&outages, scripted::io_timeout(scenario)),
+        (Some(_), Some(_)) => Advice::of(&outages, scripted::longest_io_timeout(scenario)),
         (None, _) if outages.iter().any(|outage| outage.most().is_none()) => None,
         (None, _) => {
-            let shortest = variants.iter().map(scripted::io_timeout).min()?;
-            let own = scripted::io_timeout(scenario);
-            let is_present = is_own(scenario) || variants.iter().any(|variant| scripted::io_timeout(variant) == own);
+            let shortest = variants.iter().map(scripted::longest_io_timeout).min()?;
+            let own = scripted::longest_io_timeout(scenario);
+            let is_present =
+                is_own(scenario) || variants.iter().any(|variant| scripted::longest_io_timeout(variant) == own);
             Advice::of(&outages, if is_present { shortest.max(own) } else { shortest })
                 .filter(|advice| !advice.is_met_by(shortest))
         }

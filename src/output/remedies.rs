@@ -4,7 +4,7 @@ use crate::arguments::Detail;
 use crate::terminal::interrupt::may_go_on;
 use crate::terminal::screen::Screen;
 use harness::internal::misuse::Misuse;
-use remedies::{NOT_TESTED, Remedies, Remedy, WHAT_TO_DO, WHY, general_advice};
+use remedies::{NOT_TESTED, Remedies, Remedy, UsersFile, WHAT_TO_DO, WHY, general_advice};
 use reports::account::{Account, Advice, Severity};
 use scenarios::cause::Effort;
 use scenarios::origin::is_own;
@@ -14,12 +14,13 @@ use scenarios::{Run, Scenario, Verdict};
 pub(crate) fn search_cause(
     run: &dyn Run,
     account: &Account,
+    file: Option<UsersFile<'_>>,
     looks_longer: bool,
     is_for_page: bool,
 ) -> Option<Remedies> {
     let effort = if looks_longer { Effort::long(&may_go_on) } else { Effort::usual(&may_go_on) };
     let is_wanted = is_worth_runs(&run.head().scenario, account) || looks_longer && !account.verdict.holds();
-    is_wanted.then(|| Remedies::search(run, account, effort, is_for_page)).filter(|_| may_go_on())
+    is_wanted.then(|| Remedies::search(run, account, file, effort, is_for_page)).filter(|_| may_go_on())
 }
 
 /// Prints what helps against the result of a run, in paragraphs that each end with an empty line. `longer` is the command
@@ -36,7 +37,7 @@ pub(crate) fn print_advice(
         if let Some(ballot) = &account.ballot {
             paragraph(WHY, &ballot.flaw, screen)?;
         }
-        let advice = general_advice(run.head(), account, false);
+        let advice = general_advice(run.head(), account, &Remedies::default());
         if advice.is_empty()
             && let Some(text) = without_search(scenario, account)
         {
@@ -72,7 +73,7 @@ pub(crate) fn print_advice(
     for remedy in &own {
         paragraph(WHAT_TO_DO, &with_evidence(remedy), screen)?;
     }
-    let advice = general_advice(run.head(), account, remedies.cause.is_some());
+    let advice = general_advice(run.head(), account, remedies);
     if advice.iter().all(|advice| advice.is_for_afterwards)
         && let Some(text) = remedies.last_resort(account)
     {

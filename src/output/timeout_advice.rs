@@ -18,7 +18,7 @@ const COUNTED: &str = "leases lost in an outage like it";
 /// Returns the advice for the outages of an incident. `None`: the scenario is no incident, or has no outage.
 pub(crate) fn for_incident(scenario: &Scenario) -> Option<Advice> {
     scenario.incident.as_ref()?;
-    Advice::of(&scripted::outages(scenario), scripted::io_timeout(scenario))
+    Advice::of(&scripted::outages(scenario), scripted::longest_io_timeout(scenario))
 }
 
 /// Returns the advice as one paragraph. If it raises the io_timeout, the paragraph names the wait for storage that goes
@@ -29,9 +29,7 @@ pub(crate) fn paragraph(advice: &Advice, scenario: &Scenario, watchdog: f64) -> 
 
 /// Returns the warning for an io_timeout in a scenario. `None`: it needs none, or all lockspaces are those of LVM.
 pub(crate) fn warning(scenario: &Scenario, io_timeout: u32) -> Option<String> {
-    let shortest =
-        scenario.hosts.iter().filter_map(|host| host.watchdog).map(|range| range.low as f64).reduce(f64::min);
-    tune::advice::warning(io_timeout, shortest.unwrap_or(inputs::boot::USUAL_WATCHDOG.into()))
+    tune::advice::warning(io_timeout, scripted::quickest(scenario).watchdog)
         .filter(|_| scenario.lockspaces.len() > scenario.lvm.groups.len())
 }
 
@@ -79,7 +77,7 @@ fn explanation(advice: &Advice, scenario: &Scenario, watchdog: f64) -> String {
 /// scenarios.
 pub(crate) fn remedies(scenario: &Scenario, profile: ProfileName) -> Vec<Remedy> {
     let Some(advice) = for_incident(scenario) else { return Vec::new() };
-    let text = explanation(&advice, scenario, scripted::setting(scenario).watchdog);
+    let text = explanation(&advice, scenario, scripted::slowest(scenario).watchdog);
     if !advice.raises() {
         return vec![Remedy::new(advice.title(), with_warning(text, &advice, scenario), None)];
     }

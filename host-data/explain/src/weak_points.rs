@@ -242,6 +242,19 @@ impl WeakPoint {
     }
 }
 
+/// Returns the second bug that the behaviour `owner_io_timeout` fixes. It needs no host with another io_timeout.
+#[doc(hidden)]
+pub fn newcomer(shared: WeakPoint) -> WeakPoint {
+    WeakPoint {
+        flaw: "Waits only for the watchdog timeout if it has not seen an owner renew since it joined, although the owner \
+               counts as dead only 8 io_timeouts later",
+        scenario: "newcomer-no-fault",
+        advice: "Keep the io_timeout below half of the watchdog timeout. After a host joins, let it request no lease until \
+                 `sanlock client host_status` lists it on every joined host, itself included.",
+        ..shared
+    }
+}
+
 /// Returns all weak points, in the order of the behaviours.
 pub fn all() -> impl Iterator<Item = WeakPoint> {
     include_str!("weak_points.tsv").lines().skip(1).map(|line| {

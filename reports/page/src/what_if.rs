@@ -10,7 +10,7 @@ use text::html::{Document, Html, Row, Tone, command, section, table, with_code};
 /// Returns the page of `leaselab what-if` as HTML. `title` describes the scenario, and `again` is the command that
 /// repeats the comparison.
 pub fn page(comparison: &Comparison, title: &str, again: &str) -> String {
-    let (figures, winner) = (comparison.figures(), comparison.winner());
+    let (figures, winner) = (comparison.figures(), comparison.best());
     let panels = figures.iter().filter(|figure| figure.is_drawn).map(|figure| panel(comparison, figure, winner));
     let chart = html!("<div class=panels>{}</div>\n", panels.collect::<Html>());
     let never = comparison.never().map(|text| html!("<p>{}</p>", text)).unwrap_or_default();

@@ -3,8 +3,11 @@
 
 use crate::hosts::Setting;
 use explain::weak_points::{Behaviour, Shown, WeakPoint};
+use model::Instant;
+use model::history::Symptom;
 use model::setup::Host;
-use scenarios::Case;
+use reports::account::{Account, SECOND, Span, State};
+use scenarios::{Case, Scenario, Verdict};
 
 /// What has caused a violation.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -29,6 +32,8 @@ pub enum Culprit {
     /// The run's deliberate bug.
     Mutant,
     Setting(Key),
+    /// The storage was away for longer than anything may be down.
+    Outage,
 }
 
 /// A setting of a scenario file that can cause a violation.
@@ -68,6 +73,33 @@ pub(crate) fn of_shared_mode() -> Cause {
     let text = "Both hosts activated the disk of a VM in shared mode, as Incus does. That mode lets several hosts \
         write at once, so no timeout and no other version of sanlock would have prevented this.";
     Cause::new(Culprit::Setting(Key::Mode), text.to_owned())
+}
+
+/// Describes an outage that is longer than the allowed downtime. With `is_total`, no host may have had its storage, so
+/// that no setting can help. `None`: the run has no such outage.
+pub(crate) fn of_long_outage(scenario: &Scenario, account: &Account, is_total: bool) -> Option<Cause> {
+    let Verdict::Violated(violation) = &account.verdict else { return None };
+    let limit = scenario.forbidden().downtime_micros_max.filter(|_| violation.symptom == Symptom::ForbiddenDowntime)?;
+    let outages = || account.spans.iter().filter(|span| span.state == State::NoStorage);
+    let is_shared = |span: &&Span| {
+        let covers =
+            |other: &&Span| other.from <= span.from.after_micros(SECOND) && span.to.min(violation.at) <= other.to;
+        outages().filter(covers).count() >= scenario.hosts.len()
+    };
+    let downtimes = account.downtimes.iter().filter(|down| Some(down.it.into()) == violation.subject);
+    let without_storage = downtimes.flat_map(|down| {
+        let own = outages()
+            .filter(move |span| span.host == down.host)
+            .filter(|it| if is_total { is_shared(it) } else { it.to != Instant::NEVER });
+        own.map(move |span| span.to.min(down.to).min(violation.at).0.saturating_sub(span.from.max(down.from).0))
+    });
+    (without_storage.sum::<u64>() + SECOND > limit && limit > 0).then(|| {
+        let text = format!(
+            "The storage was away for more than the {} s of downtime that the scenario allows.",
+            limit as f64 / 1e6
+        );
+        Cause::new(Culprit::Outage, text)
+    })
 }
 
 /// Describes several weak points, each with a number.

@@ -8,13 +8,14 @@ mod waits;
 
 use crate::cause::{Cause, Culprit, Key};
 use crate::hosts::Setting;
+use model::harm::RunHarm;
 use model::history::Property;
 use reports::account::Account;
-use reports::tested::timeouts_of_early_takeover;
+use scenarios::acceptance::counts_lesser;
 use scenarios::cause::{Changed, is_about_availability};
 use scenarios::{Experiment, HostPlan, ProfileName, Scenario, Settings, Trace, profile_of_host};
-use tune::hazard::{Hazard, is_open_after_upgrade};
-use tune::scripted::setting;
+use tune::hazard::against;
+use tune::scripted::slowest;
 
 /// A run's scenario with another setting.
 #[derive(Clone)]
@@ -27,6 +28,35 @@ pub(crate) struct Change {
     pub(crate) text: String,
     /// What is to blame if the change helps.
     pub(crate) cause: Cause,
+    /// If it has several settings: each alone, with its own cause.
+    pub(crate) parts: Vec<(Changed, Cause)>,
+    /// See [`Setter::shown_by`].
+    pub(crate) sign: Option<Sign>,
+}
+
+type Sign = fn(&RunHarm) -> bool;
+
+impl Change {
+    /// Names what it changes. `None`: `--set` cannot make it.
+    pub(crate) fn name(&self) -> Option<String> {
+        let (key, _) = self.settings.as_ref()?.0.first()?;
+        Some(if self.cause.culprit == Culprit::Setting(Key::Manager) { "the manager's timers" } else { key }.to_owned())
+    }
+
+    /// Returns the change for a file that also has lesser violations, which no setting prevents. `None`: the file counts
+    /// them already, or they are no known bugs.
+    pub(crate) fn counting_lesser(&self, head: &Trace) -> Option<Change> {
+        (head.profile.is_sanlock() && !counts_lesser(&self.changed.scenario)).then_some(())?;
+        let counting = "lesser_violations=count".parse().ok()?;
+        let also =
+            "The gate also finds a lesser bug of sanlock, so set `lesser_violations = \"count\"` under [expect].";
+        Some(Change {
+            changed: Changed::to(self.changed.scenario.to_judge_with(&counting).ok()?, head),
+            settings: Some(self.settings.as_ref()?.and(&counting)),
+            text: format!("{} {also}", self.text),
+            ..self.clone()
+        })
+    }
 }
 
 /// A change that is worked out only when its turn comes.
@@ -44,6 +74,7 @@ pub(crate) struct Setter {
     order: String,
     /// What that costs, and how to do it safely, in sentences.
     cost: String,
+    sign: Option<Sign>,
 }
 
 /// Values of one setting, each a small step further than the one before.
@@ -82,25 +113,31 @@ pub(crate) fn of_settings(head: &Trace, account: &Account, property: Property) -
 impl Proposal {
     /// `None`: the scenario cannot have these settings, or they are unsafe.
     pub(crate) fn change(&self, head: &Trace) -> Option<Change> {
-        let Setter { key, settings, title, cause, order, cost } = match self {
+        let Setter { key, settings, title, cause, order, cost, sign } = match self {
             Proposal::Set(setter) => setter,
             Proposal::Made(change) => return Some((**change).clone()),
         };
         let applied = |settings: &Settings| Experiment::with(&head.scenario, head.profile, settings).ok();
         let (mut settings, mut text) = (settings.parse::<Settings>().ok()?, order.clone());
         let mut experiment = applied(&settings)?;
+        let (mut cause, mut parts) = (Cause::new(Culprit::Setting(*key), cause.clone()), Vec::new());
         let sets_timeout = matches!(key, Key::IoTimeout | Key::Watchdog);
         let frees_sooner = frees_leases_sooner(experiment.scenario(), &head.scenario);
         if let Some(wait) = waits::Wait::fitting(experiment.scenario()).filter(|wait| {
             // Only a lease makes a long wait harmful, and a lease that expires sooner makes it more so.
             sets_timeout && (wait.is_finite || frees_sooner) || *key == Key::Lease && wait.was_longer
         }) {
-            settings = settings.and(&wait.settings.parse().ok()?);
+            let (of_wait, alone) =
+                (wait.settings.parse().ok()?, |it: &Experiment<'_>| Changed::to(it.scenario().clone(), head));
+            let wait_cause = Cause::new(Culprit::Setting(Key::FailsAfter), format!("{}.", wait.before));
+            parts = vec![(alone(&experiment), cause.clone()), (alone(&applied(&of_wait)?), wait_cause.clone())];
+            cause.text += &format!(" {}", wait_cause.text);
+            settings = settings.and(&of_wait);
             experiment = applied(&settings)?;
             text += &format!(" Also set {}.", wait.words);
         }
         let scenario = experiment.scenario();
-        let timeouts = setting(scenario);
+        let timeouts = slowest(scenario);
         if (sets_timeout || *key == Key::Lease)
             && scenario.hosts.iter().any(|host| profile_of_host(host, head.profile) == ProfileName::Sanlock51)
             && (scenario.lvm.is_empty() || 3.0 * timeouts.io_timeout >= timeouts.watchdog)
@@ -108,36 +145,20 @@ impl Proposal {
             text += " With sanlock 5.1.1, use no lease on a host that has just joined until `sanlock client host_status` \
                      lists it on all hosts.";
         }
-        is_safe(scenario, head, *key).then(|| Change {
+        against(scenario, &head.scenario, head.profile, &settings).is_empty().then(|| Change {
             changed: Changed::to(scenario.clone(), head),
             settings: Some(settings),
             title,
             text: format!("{text} {cost}").trim_end().to_owned(),
-            cause: Cause::new(Culprit::Setting(*key), cause.clone()),
+            cause,
+            parts,
+            sign: *sign,
         })
     }
 }
 
-/// Whether a change leaves no hazard in the settings that it touches, and adds none elsewhere.
-fn is_safe(changed: &Scenario, head: &Trace, key: Key) -> bool {
-    let sets_timeout = matches!(key, Key::IoTimeout | Key::Watchdog);
-    let before = Hazard::all_of(&head.scenario, head.profile);
-    let affects_wait = matches!(key, Key::FailsAfter | Key::Lease) || frees_leases_sooner(changed, &head.scenario);
-    let counts = |hazard: &Hazard| match hazard {
-        Hazard::LongWait | Hazard::LateWrite if affects_wait => true,
-        _ => !before.contains(hazard),
-    };
-    let allows_early_takeover = |scenario| timeouts_of_early_takeover(scenario, head.profile).is_some();
-    let is_open = allows_early_takeover(changed) && (sets_timeout || !allows_early_takeover(&head.scenario));
-    let is_unsafe_upgrade = key == Key::Watchdog
-        && changed.hosts.iter().any(|host| profile_of_host(host, head.profile).is_sanlock())
-        && setting(changed).watchdog as u64 != timeouts::WATCHDOG
-        && is_open_after_upgrade(changed);
-    !is_open && !is_unsafe_upgrade && !Hazard::all_of(changed, head.profile).iter().any(counts)
-}
-
 pub(crate) fn frees_leases_sooner(changed: &Scenario, original: &Scenario) -> bool {
-    let (new, old) = (setting(changed), setting(original));
+    let (new, old) = (slowest(changed), slowest(original));
     new.io_timeout < old.io_timeout || new.watchdog < old.watchdog
 }
 
@@ -157,7 +178,13 @@ impl Setter {
             cause: cause.into(),
             order: order.into(),
             cost: String::new(),
+            sign: None,
         }
+    }
+
+    /// For a cause that is calculated from the run. It needs no other seeds if the run's harm has this `sign` of it.
+    fn shown_by(self, sign: Sign) -> Setter {
+        Setter { sign: Some(sign), ..self }
     }
 
     fn costs(self, cost: impl Into<String>) -> Setter {

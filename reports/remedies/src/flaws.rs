@@ -2,6 +2,8 @@
 
 use super::{Cause, Culprit, Proof, Remedies, Remedy};
 use crate::cause;
+use explain::weak_points::Behaviour;
+use model::setup::HostSetup;
 use reports::account::{Account, Rule};
 use reports::weak_points::{self, WeakPoint};
 use scenarios::Trace;
@@ -21,30 +23,50 @@ pub(super) fn remedies(blame: &Blame, head: &Trace, account: &Account, rule: &Ru
     }
     let is_proved = !blame.flaws.is_empty();
     let named = if is_proved { &blame.flaws } else { &blame.sufficient };
-    let mut weak_points: Vec<_> =
-        weak_points::all().filter(|point| named.contains(&Flaw::Behaviour(point.behaviour))).collect();
-    weak_points.sort_by_key(|point| point.scenario != head.scenario.name);
+    let names = named.iter().filter_map(|flaw| flaw.behaviour()).collect::<Vec<_>>();
+    Some(Remedies { fork, ..of_bugs(&names, is_proved, proof, head, account) })
+}
+
+/// Returns the weak points with these names, as they act in a run.
+fn acting(names: &[&str], head: &Trace) -> Vec<WeakPoint> {
+    let mut all: Vec<_> = weak_points::all().filter(|point| names.contains(&point.behaviour)).collect();
+    all.sort_by_key(|point| point.scenario != head.scenario.name);
+    let hosts = head.case().setup.hosts;
+    let io_timeouts = |host: &HostSetup| host.memberships.iter().map(|it| it.io_timeout).collect::<Vec<_>>();
+    if hosts.iter().all(|host| io_timeouts(host) == io_timeouts(&hosts[0]))
+        && let Some(shared) = all.iter_mut().find(|point| point.switch() == Some(Behaviour::OwnerIoTimeout))
+    {
+        *shared = explain::weak_points::newcomer(*shared);
+        // Its fix makes a newcomer wait for a renewal, which hides the same bug.
+        all.retain(|point| point.switch() != Some(Behaviour::FirstLook));
+    }
+    all
+}
+
+/// `is_proved`: the violation needs each of these bugs. Otherwise, each causes it alone.
+pub(super) fn of_bugs(names: &[&str], is_proved: bool, proof: Proof, head: &Trace, account: &Account) -> Remedies {
+    let weak_points = acting(names, head);
     let fixes = weak_points.iter().map(WeakPoint::fix_within_sentence).collect::<Vec<_>>();
     let text = match &fixes[..] {
-        [] => "Some or all of the bugs in `leaselab list known-bugs` must be fixed.".to_owned(),
+        [] => "Together, the fixes for `leaselab list known-bugs` prevent this.".to_owned(),
         _ if is_proved => format!("The code must {}.", fixes.join("; or ")),
         _ => format!(
             "The code must {}. leaselab has tested that together with all its other fixes.",
             fixes.join("; and ")
         ),
     };
-    let program = weak_points.first().map_or("sanlock", WeakPoint::program);
-    let fix = Remedy::tested(&format!("The fix for {program}"), text, proof);
+    let title =
+        weak_points.first().map_or("Fix the known bugs".to_owned(), |it| format!("The fix for {}", it.program()));
+    let fix = Remedy::tested(&title, text, proof);
     // With LVM, the advice comes from the steps, and has LVM's commands.
     let precaution = precaution(&weak_points, is_proved).filter(|_| head.scenario.lvm.is_empty());
-    Some(Remedies {
+    Remedies {
         cause: is_proved.then(|| cause::of(&weak_points, &head.case(), &account.finding.hosts)),
         helpful: precaution.into_iter().chain([fix.clone()]).collect(),
         fix: Some(fix),
         weak_points,
-        fork,
         ..Remedies::default()
-    })
+    }
 }
 
 /// Returns how an operator avoids these weak points. That is untested.
@@ -57,7 +79,7 @@ fn precaution(points: &[WeakPoint], is_one_enough: bool) -> Option<Remedy> {
     }
     sentences.first()?;
     if !is_one_enough && points.iter().any(|point| point.advice.is_empty()) {
-        sentences.push("That does not cover all of these bugs; sanlock needs a fix.");
+        sentences.push("That does not cover all of these bugs.");
     }
     Some(Remedy::new("Avoid triggering the bug", sentences.join(" "), None))
 }

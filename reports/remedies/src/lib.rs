@@ -5,6 +5,7 @@
 
 mod cause;
 mod changes;
+mod controls;
 mod flaws;
 #[doc(hidden)]
 pub mod hosts;
@@ -19,7 +20,6 @@ pub use words::{NOT_TESTED, WHAT_TO_DO, WHY};
 
 use explain::procedures::Instructions;
 use explain::weak_points::WeakPoint;
-use lease_core::printable::quoted;
 use measures::Measure;
 use reports::account::{Account, Advice, LeaseWait, advice, advice_for_lvm, rule};
 use scenarios::cause::{Effort, FlawSearch, RUNS, Series, is_about_availability};
@@ -35,6 +35,14 @@ pub struct Proof {
     pub without: Count,
     /// With the change.
     pub with: Count,
+}
+
+impl Proof {
+    /// For a change with which the run itself no longer fails.
+    fn of_one_run(counted: &'static str, head: &Trace) -> Proof {
+        let count = |fails| Series::new(head.seed, Effort::usual(&|| true), move |_, _| Some(fails)).count(1);
+        Proof { counted, without: count(true), with: count(false) }
+    }
 }
 
 /// A change, and what is known about its effect.
@@ -87,23 +95,36 @@ pub struct Remedies {
     fork: Option<String>,
     /// How the gate's runs went with the setting among `helpful`.
     confirmed: Option<Confirmed>,
-    /// The command that gates the user's file with that setting.
-    gate: Option<String>,
     /// The settings that were tried in vain.
     tried: Vec<String>,
+}
+
+/// The file of a run, as a command selects it, and the settings of `--set`.
+#[derive(Clone, Copy)]
+pub struct UsersFile<'a> {
+    word: &'a str,
+    scenario: &'a Scenario,
+    given: &'a Settings,
+}
+
+impl<'a> UsersFile<'a> {
+    /// `scenario` lacks the `given` settings.
+    pub fn new(word: &'a str, scenario: &'a Scenario, given: &'a Settings) -> UsersFile<'a> {
+        UsersFile { word, scenario, given }
+    }
 }
 
 impl Remedies {
     /// Tries the changes that may prevent the violation or the incident of a run, while `go_on` returns true. The
     /// advice about the io_timeout of an incident is not among them: the caller has it from `tune`.
     pub fn of(run: &dyn Run, account: &Account, go_on: &dyn Fn() -> bool) -> Remedies {
-        Remedies::search(run, account, Effort::usual(go_on), true).for_page(run.head(), account, go_on)
+        Remedies::search(run, account, None, Effort::usual(go_on), true).for_page(run.head(), account, go_on)
     }
 
     /// Adds what a page says apart from the result of [`Remedies::search`].
     pub fn for_page(self, head: &Trace, account: &Account, go_on: &dyn Fn() -> bool) -> Remedies {
         let mut remedies = self;
-        remedies.helpful.extend(general_advice(head, account, remedies.cause.is_some()).into_iter().map(untested));
+        remedies.helpful.extend(general_advice(head, account, &remedies).into_iter().map(untested));
         if head.scenario.incident.is_some() {
             remedies.prevented = harm_prevented_by_leases(head, go_on);
             remedies.two_owners = Some(two_owners(&head.scenario, head.profile, go_on));
@@ -114,52 +135,64 @@ impl Remedies {
     /// Finds the same cause of a violation and the same change, with only as many runs as their proof takes. Leaves
     /// out the advice that follows from the steps.
     pub fn of_few_runs(run: &dyn Run, account: &Account, go_on: &dyn Fn() -> bool) -> Remedies {
-        Remedies::search(run, account, Effort::usual(go_on), false)
+        Remedies::search(run, account, None, Effort::usual(go_on), false)
     }
 
     /// Looks for the cause of a violation. A page shows counts of more seeds than the proof takes, but they decide nothing.
-    pub fn search(run: &dyn Run, account: &Account, effort: Effort<'_>, is_for_page: bool) -> Remedies {
+    /// With a `file`, advice names the gate that it has passed.
+    pub fn search(
+        run: &dyn Run,
+        account: &Account,
+        file: Option<UsersFile<'_>>,
+        effort: Effort<'_>,
+        is_for_page: bool,
+    ) -> Remedies {
         let Verdict::Violated(violation) = &account.verdict else { return Remedies::default() };
         if account.has_two_sharers() {
             return Remedies { cause: Some(crate::cause::of_shared_mode()), ..Remedies::default() };
+        }
+        if let cause @ Some(_) = cause::of_long_outage(&run.head().scenario, account, true) {
+            return Remedies { cause, is_searched: true, ..Remedies::default() };
         }
         let (head, mut search) = (run.head(), FlawSearch::new(run, violation, effort));
         search.counted_seeds = if is_for_page { RUNS } else { 0 };
         let mut tried = Vec::new();
         let mut of_setting = |search: &mut FlawSearch<'_>| {
-            trials::find((head, account, violation), search, effort).map_err(|keys| tried = keys).ok()
+            trials::find((head, account, violation), file, search, effort).map_err(|keys| tried = keys).ok()
         };
         let of_flaws =
             |search: &mut FlawSearch<'_>| flaws::remedies(&search.blame(), head, account, &rule(violation.property));
         // Settings decide about harm, and a fix that only waits longer can look like a cure. Any other rule must hold with
         // any setting.
         let found = if is_about_availability(violation.property) && head.mutant.is_none() {
-            of_setting(&mut search).or_else(|| of_flaws(&mut search))
+            match of_setting(&mut search) {
+                Some(found) if found.confirmed.as_ref().is_none_or(|it| !it.may_be_chance) => Some(found),
+                unproved => of_flaws(&mut search).filter(|it| it.cause.is_some() || unproved.is_none()).or(unproved),
+            }
         } else {
             match of_flaws(&mut search) {
                 Some(found) if found.cause.is_some() => Some(found),
                 unproved => of_setting(&mut search).or(unproved),
             }
         };
+        let of_outage = || {
+            let cause = cause::of_long_outage(&head.scenario, account, false).filter(|_| account.lease_wait.is_none());
+            Remedies { cause, ..Remedies::default() }
+        };
         Remedies {
             is_searched: true,
             tried,
             broken_assumption: account.broken_assumption,
             lease_wait: account.lease_wait.clone(),
-            ..found.unwrap_or_default()
+            ..found.unwrap_or_else(of_outage)
         }
     }
 
-    /// Names the command that confirms the advised settings. `scenario` selects the user's file, and `given` has the
-    /// settings with which it has run.
-    pub fn with_gate(self, scenario: &str, given: &Settings, profile: ProfileName) -> Remedies {
-        let command = |advised: &Settings| {
-            let mut all = given.and(advised);
-            all.0.retain(|(key, _)| key != scenarios::moments::DELAY_KEY);
-            format!("leaselab gate {scenario} --set {} --profile {profile}", quoted(&all.to_string()))
-        };
-        let confirmed = self.confirmed.as_ref().filter(|it| it.failure.is_none());
-        Remedies { gate: confirmed.and_then(|it| it.settings.as_ref()).map(command), ..self }
+    /// For the path of a search that each of these fixes has closed.
+    pub fn of_fixes(names: &[&str], head: &Trace, account: &Account) -> Option<Remedies> {
+        let Verdict::Violated(violation) = &account.verdict else { return None };
+        let proof = Proof::of_one_run(rule(violation.property).short, head);
+        (!names.is_empty()).then(|| Remedies { is_searched: true, ..flaws::of_bugs(names, true, proof, head, account) })
     }
 
     /// Whether the runs of the proof continue the failed one.
@@ -175,19 +208,19 @@ impl Remedies {
 
     /// Returns the advice that follows from the steps of a run. No run tests it.
     pub fn of_steps(head: &Trace, account: &Account) -> Vec<Remedy> {
-        general_advice(head, account, false).into_iter().map(untested).collect()
+        general_advice(head, account, &Remedies::default()).into_iter().map(untested).collect()
     }
 }
 
-/// Returns the advice that follows from the steps of a run. Once the run `has_cause`, only that of LVM is left, which
-/// has procedures. The other advice says where to look for a cause.
+/// Returns the advice that follows from the steps of a run, without what a search has `found`. After a cause or a cure,
+/// only that of LVM is left, which has procedures. The other advice says where to look for a cause.
 #[doc(hidden)]
-pub fn general_advice(head: &Trace, account: &Account, has_cause: bool) -> Vec<Advice> {
-    if has_cause && account.broken_assumption.is_none() {
-        advice_for_lvm(&head.case(), account)
-    } else {
-        advice(&head.case(), account)
-    }
+pub fn general_advice(head: &Trace, account: &Account, found: &Remedies) -> Vec<Advice> {
+    let needs_more = account.broken_assumption.is_some() || account.has_stranded_vms && found.confirmed.is_none();
+    let is_answered = (found.cause.is_some() || found.confirmed.is_some()) && !needs_more;
+    let mut all = if is_answered { advice_for_lvm(&head.case(), account) } else { advice(&head.case(), account) };
+    all.retain(|advice| found.helpful.iter().all(|remedy| remedy.title != advice.title));
+    all
 }
 
 fn untested(advice: Advice) -> Remedy {

@@ -2,18 +2,24 @@
 //! control.
 
 use crate::changes::{self, Change, Ladder};
-use crate::measures::Measure;
-use crate::{Count, Proof, Remedies, Remedy};
-use model::harm::Killer;
+use crate::controls::Controls;
+use crate::{Cause, Proof, Remedies, Remedy, UsersFile};
+use lease_core::printable::quoted;
 use model::history::{Property, Symptom, Violation};
 use reports::account::{Account, rule};
-use scenarios::cause::{Allowance, Changed, Effort, FlawSearch, Leaving, SURE, Series, is_about_availability, seeds};
+use scenarios::acceptance::is_lesser;
+use scenarios::cause::{Allowance, Changed, Effort, FlawSearch, is_about_availability};
 use scenarios::{Case, Experiment, Judgement, RunId, RunReport, RunRequest, Runner, Settings, Trace, Verdict};
 
-/// The seeds whose gate runs confirm a change. With the moved faults and the hard cases, that is up to 36 runs.
+/// The seeds whose gate runs sort the changes out. With the moved faults and the hard cases, that is up to 36 runs.
 const SEEDS: u64 = 8;
-/// If runs have more actions than this, a change gets only the plain seeds.
-const ACTIONS_MAX: u64 = 8_000;
+/// If runs have more actions than this, a change gets only some plain seeds, and names no gate.
+const ACTIONS_MAX: u64 = 30_000;
+/// The gate that advice names has about so many actions, and at most the seeds of the deep gate.
+const GATE_ACTIONS: u64 = 700_000;
+const GATE_SEEDS_MAX: u64 = 200;
+/// So many changes get that gate. Any later one names the gate of [`SEEDS`].
+const GATES_MAX: u32 = 3;
 /// So many changes that the gate's runs refute may still prove to be the cause.
 const PARTIAL_MAX: usize = 3;
 
@@ -25,76 +31,77 @@ pub(crate) struct Confirmed {
     pub(crate) runs: u64,
     /// What went wrong, as a clause.
     pub(crate) failure: Option<String>,
+    /// The command that makes the same runs, if they have passed.
+    pub(crate) command: Option<String>,
+    /// Whether nothing shows that the change has done more than give the seed another run.
+    pub(crate) may_be_chance: bool,
 }
 
 /// A change with which the failed run passes.
 struct Cure {
     change: Change,
+    /// The actions of that run.
+    actions: u64,
+    /// The seeds of the gate, and its runs.
+    seeds: u64,
     judgement: Judgement,
 }
 
 /// Finds a change with which the gate's runs pass, or else one that removes most of these violations. Fails with the
-/// settings that it has tried.
+/// settings with which the run has failed, too.
 pub(crate) fn find(
     (head, account, violation): (&Trace, &Account, &Violation),
+    file: Option<UsersFile<'_>>,
     search: &mut FlawSearch<'_>,
     effort: Effort<'_>,
 ) -> Result<Remedies, Vec<String>> {
     let ladders = changes::of_settings(head, account, violation.property);
     ladders.first().ok_or(Vec::new())?;
-    let original = effort.allowance().report(&Changed::by_fixing(&[], head).case(head)).ok_or(Vec::new())?;
-    let allowance = effort.allowance();
+    let unchanged = Changed::by_fixing(&[], head);
+    let original = effort.allowance().report(&unchanged.case(head)).ok_or(Vec::new())?;
     let mut trials = Trials {
         head,
         violation,
+        file,
         original,
-        allowance,
+        allowance: effort.allowance(),
+        gates: 0,
         failed: Vec::new(),
         partial: Vec::new(),
         tried: Vec::new(),
         kills: None,
     };
-    let mut controls = Controls::new(&trials, effort);
+    let mut controls = Controls::new(head, violation, &trials.original, effort);
+    let of_one_run = Proof::of_one_run(rule(violation.property).short, head);
     if let Some(cure) = ladders.iter().find_map(|ladder| trials.climb(ladder)) {
-        if let Some(proof) = controls.proof(&cure.change.changed, search) {
-            return Ok(cure.into_remedies(proof, true));
-        }
-        // The violation is too rare to prove its cause. The change still helps if the same runs fail without it.
-        if trials.judge(&Changed::by_fixing(&[], head), trials.original.outcome.actions).failure.is_some() {
-            let [without, with] =
-                [true, false].map(|fails| Series::new(head.seed, effort, move |_, _| Some(fails)).count(1));
-            return Ok(cure.into_remedies(Proof { counted: rule(violation.property).short, without, with }, false));
-        }
+        let proof = controls.proof(&cure.change.changed, search);
+        let is_cause = proof.is_some() || cure.change.sign.is_some_and(|shows| shows(&trials.original.harm));
+        let control = Experiment::of(&unchanged.scenario, unchanged.profile);
+        let may_be_chance = !is_cause && trials.judge(&control, SEEDS, cure.actions).failure.is_none();
+        return Ok(trials.remedies(cure, proof.unwrap_or(of_one_run), is_cause, may_be_chance));
     }
-    let mut partial = trials.partial.into_iter().take(PARTIAL_MAX);
-    let proved = partial.find_map(|cure| Some((controls.proof(&cure.change.changed, search)?, cure)));
-    proved.map(|(proof, cure)| cure.into_remedies(proof, true)).ok_or(trials.tried)
-}
-
-impl Cure {
-    fn into_remedies(self, proof: Proof, is_cause: bool) -> Remedies {
-        let Cure { change: Change { title, text, cause, settings, .. }, judgement } = self;
-        let failure = judgement.failure.map(|failure| failure.what).or_else(|| judgement.gaps.first());
-        Remedies {
-            cause: is_cause.then_some(cause),
-            helpful: vec![Remedy::tested(title, text, proof)],
-            confirmed: Some(Confirmed { settings, runs: judgement.runs, failure }),
-            ..Remedies::default()
-        }
+    let mut partial = std::mem::take(&mut trials.partial).into_iter().take(PARTIAL_MAX);
+    match partial.find_map(|cure| Some((controls.proof(&cure.change.changed, search)?, cure))) {
+        Some((proof, cure)) => Ok(trials.remedies(cure, proof, true, false)),
+        None => Err(trials.tried.into_iter().filter(|(_, has_cured)| !has_cured).map(|(key, _)| key).collect()),
     }
 }
 
 struct Trials<'a> {
     head: &'a Trace,
     violation: &'a Violation,
+    file: Option<UsersFile<'a>>,
     original: RunReport,
-    /// For all trials together.
+    /// For all trials together, apart from the gates that advice may name.
     allowance: Allowance<'a>,
+    /// How many of those gates were run.
+    gates: u32,
     /// The gate's runs that have refuted a change. They are likely to refute the next one, too.
     failed: Vec<RunId>,
     /// The changes that cure the run, but not the gate.
     partial: Vec<Cure>,
-    tried: Vec<String>,
+    /// Each key, and whether the run has passed with any of its values.
+    tried: Vec<(String, bool)>,
     /// The kills and resets of [`SEEDS`] runs without a change, once they are counted.
     kills: Option<usize>,
 }
@@ -108,12 +115,25 @@ impl Trials<'_> {
             return None;
         }
         let mut steps = ladder.iter().filter_map(|step| step.change(head));
-        let mut first = None;
-        while first.is_none() && self.allowance.spend(0) {
-            first = self.test(steps.next()?);
+        while self.allowance.spend(0) {
+            let Some(first) = self.test(steps.next()?) else { continue };
+            let cure = steps.next().and_then(|further| self.test(further)).unwrap_or(first);
+            if let cure @ Some(_) = self.confirm(cure) {
+                return cure;
+            }
         }
-        let first = first?;
-        Some(steps.next().and_then(|further| self.test(further)).unwrap_or(first))
+        None
+    }
+
+    /// Gives a cure the seeds of the gate that it will name.
+    fn confirm(&mut self, cure: Cure) -> Option<Cure> {
+        let seeds =
+            (GATE_ACTIONS * cure.seeds / (cure.judgement.runs * cure.actions).max(1)).min(GATE_SEEDS_MAX) / 10 * 10;
+        if self.gates == GATES_MAX || seeds <= cure.seeds || self.experiment_of_file(&cure.change).is_none() {
+            return Some(cure);
+        }
+        self.gates += 1;
+        self.gate(cure.change, cure.actions, seeds)
     }
 
     /// Whether the last step of a ladder leaves the violation as it is.
@@ -125,16 +145,20 @@ impl Trials<'_> {
     /// Makes the failed run with a change. `None`: the allowance is spent.
     fn run(&mut self, change: &Change) -> Option<RunReport> {
         let report = self.allowance.report(&change.changed.case(self.head))?;
-        let key = change.settings.as_ref().and_then(|settings| settings.0.first()).map(|(key, _)| key.clone());
-        self.tried.extend(key.filter(|key| !self.tried.contains(key)));
+        if let Some(key) = change.name() {
+            let has_cured = report.outcome.verdict.holds();
+            match self.tried.iter_mut().find(|(known, _)| *known == key) {
+                Some((_, has_ever)) => *has_ever |= has_cured,
+                None => self.tried.push((key, has_cured)),
+            }
+        }
         Some(report)
     }
 
     fn test(&mut self, change: Change) -> Option<Cure> {
         let report = self.run(&change)?;
         is_cure(&report, &self.original, change.changed.scenario.limits_harm()).then_some(())?;
-        let (experiment, actions) =
-            (Experiment::of(&change.changed.scenario, change.changed.profile), report.outcome.actions);
+        let (experiment, actions) = (self.experiment(&change), report.outcome.actions);
         for run in self.failed.clone().into_iter().rev() {
             if !self.allowance.spend(actions) || self.with_runner(|runner| experiment.fails(run, runner)) {
                 return None;
@@ -145,12 +169,24 @@ impl Trials<'_> {
         {
             return None;
         }
-        let cure = Cure { judgement: self.judge(&change.changed, actions), change };
+        self.gate(change, actions, (SEEDS * 8_000 / actions.max(1)).clamp(1, SEEDS))
+    }
+
+    /// Makes the gate's runs for so many seeds. Only those of up to [`SEEDS`] are charged to the allowance.
+    fn gate(&mut self, change: Change, actions: u64, seeds: u64) -> Option<Cure> {
+        let judgement = self.judge(&self.experiment(&change), seeds, actions);
+        self.allowance.spend(if seeds <= SEEDS { judgement.runs * actions } else { 0 });
+        let cure = Cure { change, actions, seeds, judgement };
         if cure.judgement.ruling().is_green() {
             return Some(cure);
         }
         let failure = cure.judgement.failure.as_ref();
         let property = failure.and_then(|failure| failure.property);
+        if property.is_some_and(|it| is_lesser(it) && it != self.violation.property)
+            && let Some(counting) = cure.change.counting_lesser(self.head)
+        {
+            return self.gate(counting, actions, seeds);
+        }
         // Another invariant may fail with any setting, and must then not hide the cause of this violation.
         self.failed.extend(failure.filter(|_| property == Some(self.violation.property)).map(|failure| failure.run));
         let adds_harm = failure.and_then(|failure| failure.symptom).is_some_and(|symptom| {
@@ -192,14 +228,61 @@ impl Trials<'_> {
     }
 
     /// `actions`: about those of one run.
-    fn judge(&mut self, changed: &Changed, actions: u64) -> Judgement {
-        let experiment = Experiment::of(&changed.scenario, changed.profile);
-        let judgement = self.with_runner(|runner| match actions {
-            ..=ACTIONS_MAX => experiment.judge(0..SEEDS, runner),
-            _ => experiment.count_failures(0..affordable_seeds(actions), runner),
-        });
-        self.allowance.spend(judgement.runs * actions);
-        judgement
+    fn judge(&self, experiment: &Experiment<'_>, seeds: u64, actions: u64) -> Judgement {
+        self.with_runner(|runner| match actions {
+            ..=ACTIONS_MAX => experiment.judge(0..seeds, runner),
+            _ => experiment.count_failures(0..(SEEDS * ACTIONS_MAX / actions).max(1), runner),
+        })
+    }
+
+    fn experiment(&self, change: &Change) -> Experiment<'static> {
+        let Changed { scenario, profile, .. } = &change.changed;
+        self.experiment_of_file(change).map_or_else(|| Experiment::owning(scenario.clone(), *profile), |(it, _)| it)
+    }
+
+    /// Returns what `gate --set` makes of the user's file with a change, and the value of that option.
+    fn experiment_of_file(&self, change: &Change) -> Option<(Experiment<'static>, Settings)> {
+        let mut all = self.file?.given.and(change.settings.as_ref()?);
+        all.0.retain(|(key, _)| key != scenarios::moments::DELAY_KEY);
+        Some((Experiment::with(self.file?.scenario, self.head.profile, &all).ok()?, all))
+    }
+
+    /// Returns the command that makes the runs of a cure. `None`: there is none, or it would not pass.
+    fn command(&self, cure: &Cure) -> Option<String> {
+        let (experiment, settings) = self.experiment_of_file(&cure.change)?;
+        // The gate demands the violations that the file lists, and the change has just removed this one.
+        let is_listed = experiment.scenario().expected(self.head.profile).names(self.violation.property.id());
+        (cure.judgement.ruling().is_green() && cure.actions <= ACTIONS_MAX && !is_listed).then_some(())?;
+        (!self.with_runner(|runner| experiment.lacks_expected(runner))).then_some(())?;
+        let (file, settings, profile) = (self.file?.word, quoted(&settings.to_string()).to_string(), self.head.profile);
+        Some(format!("leaselab gate {file} --set {settings} --profile {profile} --seeds {}", cure.seeds))
+    }
+
+    /// Of a change in several parts, blames the first that alone removes the violation of the run, or else all.
+    fn cause(&self, change: &Change) -> Cause {
+        let removes = |(changed, _): &&(Changed, Cause)| {
+            let verdict = RunRequest::of(&changed.case(self.head)).verdict();
+            !matches!(verdict, Some(Verdict::Violated(it)) if it.symptom == self.violation.symptom)
+        };
+        change.parts.iter().find(removes).map_or_else(|| change.cause.clone(), |(_, cause)| cause.clone())
+    }
+
+    fn remedies(&self, cure: Cure, proof: Proof, is_cause: bool, may_be_chance: bool) -> Remedies {
+        let (command, cause) = (self.command(&cure), is_cause.then(|| self.cause(&cure.change)));
+        let Cure { change: Change { title, mut text, settings, .. }, judgement, .. } = cure;
+        let Judgement { runs, lost_leases, .. } = judgement;
+        if lost_leases > 0 && self.original.harm.has_lost_leases && is_about_availability(self.violation.property) {
+            let has_volumes = self.head.scenario.lvm.groups.iter().any(|group| group.kill_command.is_none());
+            let volumes = if has_volumes { " Without a kill command, its volumes then stay active." } else { "" };
+            text += &format!(" A host still loses its leases, in {lost_leases} of {runs} runs.{volumes}");
+        }
+        let failure = judgement.failure.map(|failure| failure.what).or_else(|| judgement.gaps.first());
+        Remedies {
+            cause,
+            helpful: vec![Remedy::tested(title, text, proof)],
+            confirmed: Some(Confirmed { settings, runs, failure, command, may_be_chance }),
+            ..Remedies::default()
+        }
     }
 
     fn with_runner<T>(&self, work: impl FnOnce(Runner<'_>) -> T) -> T {
@@ -208,58 +291,6 @@ impl Trials<'_> {
         runner.prepare = &prepare;
         work(runner)
     }
-}
-
-/// Returns how many seeds a change gets if one run has so many actions.
-fn affordable_seeds(actions: u64) -> u64 {
-    (30 * ACTIONS_MAX / actions.max(1)).clamp(1, SEEDS)
-}
-
-/// Compares seeds with and without a change, to tell a cause from chance.
-struct Controls<'a> {
-    head: &'a Trace,
-    effort: Effort<'a>,
-    counted: &'static str,
-    /// See [`forerunner`]. The series has the runs without a change.
-    forerunner: Option<(Measure, &'static str, Series<'a>)>,
-}
-
-impl<'a> Controls<'a> {
-    fn new(Trials { head, violation, original, .. }: &Trials<'a>, effort: Effort<'a>) -> Controls<'a> {
-        let unchanged = |measure| measured(Changed::by_fixing(&[], head), measure, head, effort);
-        let forerunner = forerunner(head, violation, original).map(|(it, words)| (it, words, unchanged(it)));
-        Controls { head, effort, counted: rule(violation.property).short, forerunner }
-    }
-
-    /// `None`: the change is not better beyond chance.
-    fn proof(&mut self, changed: &Changed, search: &mut FlawSearch<'_>) -> Option<Proof> {
-        let (Controls { head, effort, counted, .. }, counted_seeds) = (&*self, search.counted_seeds);
-        let (head, effort) = (*head, *effort);
-        let proof = |counted, without: &mut Series<'_>, mut with: Series<'_>| {
-            let is_better = with.is_better_than(without, SURE, Leaving::AQuarter);
-            let [without, with]: [Count; 2] = is_better.then(|| without.count_beside(&mut with, counted_seeds))?;
-            Some(Proof { counted, without, with })
-        };
-        proof(*counted, &mut search.unchanged, seeds(changed.clone(), head, effort)).or_else(|| {
-            let (measure, words, without) = self.forerunner.as_mut()?;
-            let mut with = measured(changed.clone(), *measure, head, effort);
-            with.count(1).is_never().then(|| proof(words, without, with))?
-        })
-    }
-}
-
-fn measured<'a>(changed: Changed, measure: Measure, head: &'a Trace, effort: Effort<'a>) -> Series<'a> {
-    Series::new(head.seed, effort, move |seed, allowance| measure.has_harm(changed.case_of_seed(seed, head), allowance))
-}
-
-/// Returns a lesser harm on the way to a violation, with its name. It can be common although the violation is rare.
-fn forerunner(head: &Trace, violation: &Violation, run: &RunReport) -> Option<(Measure, &'static str)> {
-    if violation.property == Property::Up && run.harm.kills.first().is_some_and(|kill| kill.by == Killer::Agent) {
-        return Some((Measure::IoError, "I/O error in a VM"));
-    }
-    let limit =
-        head.scenario.forbidden().downtime_micros_max.filter(|_| violation.symptom == Symptom::ForbiddenDowntime)?;
-    Some((Measure::Downtime(limit / 3 * 2), "down for over two thirds of the limit"))
 }
 
 /// Whether a run with another setting keeps the rule that the `original` broke, and not just because it has missed the

@@ -1,6 +1,6 @@
 //! Words what the search for a cause has found, also if that is little. The terminal and the pages share these texts.
 
-use super::{Confirmed, Proof, Remedies, Remedy};
+use super::{Confirmed, Culprit, Proof, Remedies, Remedy};
 use explain::weak_points::{Behaviour, WeakPoint};
 use lease_core::printable::shown;
 use reports::account::Account;
@@ -66,9 +66,12 @@ impl Remedies {
         {
             return None;
         }
+        if self.cause.as_ref().is_some_and(|cause| cause.culprit == Culprit::Outage) {
+            return Some("Shorten such outages, or raise max_downtime under [expect].".to_owned());
+        }
         if self.fix.is_some() {
-            let program = self.weak_points.first().map_or("sanlock", |point| point.program());
-            let mut text = format!("leaselab knows no setting that prevents this; {program} needs a fix.");
+            let needs = self.weak_points.first().map_or(String::new(), |it| format!("; {} needs a fix", it.program()));
+            let mut text = format!("leaselab knows no setting that prevents this{needs}.");
             if self.weak_points().iter().any(is_provoked_by_late_writes) {
                 text += " Late writes can trigger the bug, so repair slow or failing storage paths.";
             }
@@ -99,19 +102,23 @@ impl Remedies {
 
     /// Says how the gate's runs went with a remedy. `None`: it is no setting.
     pub fn gate_of(&self, remedy: &Remedy) -> Option<String> {
-        let Confirmed { settings, runs, failure } =
-            self.confirmed.as_ref().filter(|_| self.helpful.first() == Some(remedy))?;
+        let Confirmed { settings, runs, failure, command, may_be_chance } = self.confirmed_of(remedy)?;
         let runs = format!("{runs} gate run{}", if *runs == 1 { "" } else { "s" });
-        Some(match (failure, settings.as_ref().filter(|_| self.gate.is_none())) {
+        let text = match (failure, settings.as_ref().filter(|_| command.is_none())) {
             (Some(failure), _) => format!("But that is not enough to pass the gate: {}.", shown(failure)),
             (None, Some(settings)) => format!("leaselab also tried `--set {settings}` in {runs}; none failed."),
             (None, None) => format!("leaselab also tried it in {runs}; none failed."),
-        })
+        };
+        Some(text + if *may_be_chance { " This failure is rare, so that may be chance." } else { "" })
     }
 
-    /// Returns the command that confirms a remedy.
+    /// Returns the command whose runs a remedy has passed.
     pub fn gate_command(&self, remedy: &Remedy) -> Option<&str> {
-        self.gate.as_deref().filter(|_| self.helpful.first() == Some(remedy))
+        self.confirmed_of(remedy)?.command.as_deref()
+    }
+
+    fn confirmed_of(&self, remedy: &Remedy) -> Option<&Confirmed> {
+        self.confirmed.as_ref().filter(|_| self.helpful.first() == Some(remedy))
     }
 
     /// Says how one of the remedies was tested, in a sentence.

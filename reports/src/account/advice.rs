@@ -3,7 +3,9 @@
 use super::facts::Kind;
 use super::{Account, Advice, Names, SECOND, State, lvm};
 use model::history::Property;
+use scenarios::timeouts::io_timeouts;
 use scenarios::{Case, Command, ProfileName, Scenario, StorageKind, Verdict};
+use tune::advice::surviving_io_timeout;
 
 /// An outage this long is no failover of a storage, and nothing for which one would choose timeouts.
 const OUTAGE_MAX: u64 = 300 * SECOND;
@@ -76,18 +78,10 @@ fn against_outage(case: &Case<'_>, account: &Account) -> Option<Advice> {
 
 /// Whether the scenario already has settings such as `tune` recommends for an outage of so many microseconds.
 fn has_settings_for(scenario: &Scenario, outage: u64) -> bool {
-    let keeps_leases =
-        scenario.hosts.iter().all(|host| host.io_timeout.low >= surviving_io_timeout(outage.div_ceil(SECOND)));
+    let keeps_leases = io_timeouts(scenario).low >= surviving_io_timeout(outage.div_ceil(SECOND));
     let waits =
         scenario.storages.iter().all(|storage| storage.kind != StorageKind::Hard && storage.gives_up.low >= outage);
     keeps_leases && waits
-}
-
-/// Returns the io_timeout that `tune` recommends for an outage of so many seconds. The leases last for 8 io_timeouts
-/// from a renewal, and the outage can begin a moment more than 2 io_timeouts after one.
-#[doc(hidden)]
-pub fn surviving_io_timeout(seconds: u64) -> u64 {
-    (seconds + 2).div_ceil(6)
 }
 
 /// Returns the longest time that a host of the scenario needs to use a storage that is back, in microseconds.

@@ -3,6 +3,7 @@
 
 use super::facts::{Fact, Kind, Place, Role};
 use super::lvm::LvmNarrator;
+use super::spans::JOINED;
 use super::{Names, Phrase, SECOND};
 use lease_core::api::{DiskId, EngineEvent, Mode, Request, Signal, TakeoverReason};
 use model::action::{HostReport, Part};
@@ -372,6 +373,13 @@ impl Narrator {
         let (is_further, last_cut) = (self.broken_paths.insert((host, disk)), self.cut_at.insert(host, at));
         let minor = |text| Fact::new(Kind::MinorFault, text);
         Some(match state {
+            _ if !was_cut_off
+                && last_cut.is_some()
+                && self.repaired_at.get(&host).is_some_and(|it| at.micros_since(*it) <= JOINED) =>
+            {
+                minor(format!("{who:#} lost its storage again at once"))
+                    .with_plural("", " lost their storage again at once")
+            }
             _ if !was_cut_off => {
                 Fact::new(Kind::StorageLost, format!("{who:#} lost its storage")).with_plural("", " lost their storage")
             }

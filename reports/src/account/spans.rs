@@ -10,6 +10,9 @@ use model::{Event, Instant};
 use sim_disk::PathState;
 use std::collections::BTreeMap;
 
+/// Two outages of a host are one if the storage responds for at most so many microseconds between them.
+pub(super) const JOINED: u64 = 1_000;
+
 /// A state of a host.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum State {
@@ -121,7 +124,12 @@ impl Spans {
     fn set_origin(&mut self, at: Instant, host: Host, state: State, origin: Origin, is_on: bool) {
         let Some((from, origins)) = self.open.get_mut(&(host, state)) else {
             if is_on {
-                self.open.insert((host, state), (at, vec![origin]));
+                let is_joined =
+                    |span: &Span| (span.host, span.state) == (host, State::NoStorage) && state == span.state;
+                let recent =
+                    self.ended.iter().rev().take_while(|span| at.micros_since(span.to) <= JOINED).position(is_joined);
+                let from = recent.map_or(at, |back| self.ended.remove(self.ended.len() - 1 - back).from);
+                self.open.insert((host, state), (from, vec![origin]));
             }
             return;
         };

@@ -1,21 +1,25 @@
 //! Words the decision: the headline, the marks of the columns, and what to do.
 
-use super::decision::Decision;
-use super::{Column, Comparison};
+use super::decision::Gain;
+use super::pairs::Kind;
+use super::{Column, Comparison, Hazard};
 use crate::results::CampaignVerdict::Undecided;
 use crate::results::CampaignVerdict::{Holds, NotExercised, Violated};
 use text::number::counted;
+use tune::words::listed;
 
 impl Comparison {
     /// Returns the words that mark a column as the best or as dangerous. `None`: it is neither.
     pub fn mark(&self, index: usize) -> Option<&'static str> {
-        let column = &self.columns[index];
+        let (column, is_best) = (&self.columns[index], self.best() == Some(index));
         let marks = [
+            (is_best && column.lost_leases.value >= 1.0, "least bad"),
+            (is_best, "best"),
             (column.has_two_writers(), "two writers"),
             (column.can_reset_hosts, "can reset hosts"),
-            (self.shortens_watchdog_too_much(column), "watchdog too short"),
+            (column.hazards.contains(&Hazard::ShortWatchdog), "watchdog too short"),
             (column.hazard.is_some(), "unsafe"),
-            (self.adopts_in_vain(column), "adoption fails"),
+            (column.hazards.contains(&Hazard::AdoptionFails), "adoption fails"),
             (self.keeps_hosts_out(column), "hosts cannot join"),
             (!column.is_tested(), "not tested"),
             (self.gives_up_timeout(column) && column.fences_itself, "relies on fencing"),
@@ -23,104 +27,143 @@ impl Comparison {
             (self.has_more_split_brain(column), "more split brain"),
             (column.cannot_fence, "cannot fence"),
             (self.left_down(index).is_some(), "no recovery"),
-            (self.winner() == Some(index) && column.lost_leases.value >= 1.0, "least bad"),
-            (self.winner() == Some(index), "best"),
         ];
         marks.into_iter().find(|(applies, _)| *applies).map(|(_, mark)| mark)
     }
 
-    /// Says which choice of settings is best, without a full stop. If one can reset hosts, says so as well, and
-    /// likewise if one has no timeout.
+    /// Says which choice of settings is best, or else what each gains, and which are dangerous. Has no full stop.
     pub fn headline(&self) -> String {
-        let mut answer = self.headline_of_figures();
-        let unsafe_ones = self.columns.iter().filter(|column| column.has_two_writers()).collect::<Vec<_>>();
-        match unsafe_ones[..] {
-            [] => {}
-            _ if unsafe_ones.len() == self.columns.len() => {
-                return "With each setting, two hosts write to one volume".to_owned();
+        if self.columns.iter().all(Column::has_two_writers) {
+            return "With each setting, two hosts write to one volume".to_owned();
+        }
+        let mut answer = match self.leader() {
+            _ if !self.columns.iter().any(Column::is_tested) => {
+                return "No setting is the best, because the runs tested none of them".to_owned();
             }
-            [one] => answer += &format!("; with {}, two hosts write to one volume", one.name_within()),
-            _ => answer += &format!("; with {} settings, two hosts write to one volume", unsafe_ones.len()),
-        }
-        if let Some(column) = self.columns.iter().find(|column| self.adopts_in_vain(column)) {
-            answer += &format!("; with {}, adoption fails", column.name_within());
-        }
-        if let Some(column) = self.columns.iter().find(|column| self.shortens_watchdog_too_much(column)) {
-            answer += &format!("; with {}, the watchdog is too short", column.name_within());
-        }
-        if let Some((column, hazard)) = self.columns.iter().find_map(|column| Some((column, column.hazard?))) {
-            answer += &format!("; with {}, {hazard}", column.name_within());
-        }
-        // That hosts cannot join is a result of the runs.
-        let untested = self.columns.iter().filter(|column| !column.is_tested() && !self.keeps_hosts_out(column));
-        let untested = untested.collect::<Vec<_>>();
-        match untested[..] {
-            _ if !self.columns.iter().any(Column::is_tested) => {}
-            [] => {}
-            [one] => answer += &format!("; {} was not tested", one.name_within()),
-            _ => answer += &format!("; {} settings were not tested", untested.len()),
-        }
-        let price = |column: &Column| {
-            if column.fences_itself {
-                "only fencing keeps two hosts from writing"
-            } else {
-                "a dead host's leases stay blocked"
-            }
+            Some(leader) => self.words_of_leader(leader),
+            None => self.words_without_leader(),
         };
-        let best = self.best().map(|(index, _)| &self.columns[index]).filter(|column| self.gives_up_timeout(column));
-        match (best, self.columns.iter().find(|column| self.gives_up_timeout(column))) {
-            (Some(column), _) => format!("{answer}, but {}", price(column)),
-            (None, Some(column)) => format!("{answer}; without a timeout, {}", price(column)),
-            _ => answer,
+        let mut dangers = self.columns.iter().filter_map(|column| self.danger_of(column)).collect::<Vec<_>>();
+        dangers.sort_unstable();
+        dangers.dedup();
+        for danger in dangers {
+            let columns = self.columns.iter().filter(|column| self.danger_of(column) == Some(danger));
+            let names = columns.map(|column| column.name_within().to_owned()).collect::<Vec<_>>();
+            answer += &format!("; with {}, {danger}", listed(&names));
+        }
+        answer
+    }
+
+    /// Says what the figures of a column do not show, as a clause.
+    fn danger_of(&self, column: &Column) -> Option<&'static str> {
+        Some(match column.hazards.first() {
+            _ if column.has_two_writers() => "two hosts write to one volume",
+            Some(hazard) => hazard.words(),
+            None if self.gives_up_timeout(column) && column.fences_itself => {
+                "only fencing keeps two hosts from writing"
+            }
+            None if self.gives_up_timeout(column) => "a dead host's leases stay blocked",
+            None => return None,
+        })
+    }
+
+    fn words_of_leader(&self, leader: usize) -> String {
+        let (column, others) =
+            (&self.columns[leader], (0..self.columns.len()).filter(|it| *it != leader).collect::<Vec<_>>());
+        let but = self.objection(column).map_or(String::new(), |objection| format!(", but {objection}"));
+        match self.rescue(column) {
+            Some(rescue) => format!("{} {rescue}{but}", column.name()),
+            None => format!("{} {}{but}{}", column.name(), self.advantage(leader, &others), self.no_rescue()),
         }
     }
 
-    /// Returns the headline without the price of leases that have no timeout.
-    fn headline_of_figures(&self) -> String {
-        let things = self.things();
-        let was_lucky = |column: &Column| column.lost_leases_at_logged_moment.is_some_and(|lost| lost.value == 0.0);
-        let dangerous = self.columns.iter().find(|column| column.can_reset_hosts);
-        let caveat = match self.best().and_then(|(index, _)| self.left_down(index)) {
-            _ if self.leader_cannot_fence() => ", but cannot fence".to_owned(),
-            Some(thing) => format!(", but leaves {thing} down"),
-            None => String::new(),
+    /// Names the columns that no other beats, and what each of them gains.
+    fn words_without_leader(&self) -> String {
+        let all = (0..self.columns.len()).collect::<Vec<_>>();
+        let unbeaten =
+            all.iter().copied().filter(|one| !all.iter().any(|other| self.beats(*other, *one))).collect::<Vec<_>>();
+        // A column that is alone there has a rival that only a third one beats.
+        let is_left = |one: &usize| {
+            unbeaten.contains(one) || unbeaten.len() < 2 && !unbeaten.iter().any(|it| self.beats(*it, *one))
         };
-        match (self.best().map(|(index, reason)| (index, reason + &caveat)), dangerous) {
-            (Some((index, reason)), None) => format!("{} {reason}", self.columns[index].name()),
-            (Some((index, reason)), Some(other)) => {
-                format!("{} {reason}; {} can reset hosts", self.columns[index].name(), other.name_within())
+        let (left, beaten) = all.into_iter().partition::<Vec<_>, _>(is_left);
+        let gain = |one: &usize| {
+            let (other, gain) = left.iter().find_map(|other| Some((*other, self.compare(*one, *other)[0]?)))?;
+            Some(format!("{} {}", self.columns[*one].name_within(), self.words_of_gain(gain, *one, other)))
+        };
+        let gains = left.iter().filter_map(gain).collect::<Vec<_>>();
+        if !gains.is_empty() {
+            return format!("No setting is the best: {}{}", gains.join(", but "), self.no_rescue());
+        }
+        let names = |all: &[usize]| {
+            let name =
+                |it: &usize| if *it == all[0] { self.columns[*it].name() } else { self.columns[*it].name_within() };
+            listed(&all.iter().map(|it| name(it).to_owned()).collect::<Vec<_>>())
+        };
+        let savers = left.iter().copied().filter(|it| self.saves_all(&self.columns[*it])).collect::<Vec<_>>();
+        match beaten.into_iter().find(|loser| left.iter().all(|it| self.beats(*it, *loser))) {
+            _ if !savers.is_empty() => {
+                let each = if savers.len() > 1 { " each" } else { "" };
+                format!("{}{each} would have saved the {}", names(&savers), self.things())
             }
-            (None, Some(column)) => {
-                match self.columns.iter().find(|other| !other.is_enough && !other.can_reset_hosts) {
-                    Some(short) => {
-                        format!(
-                            "{} can reset hosts; {} is too short for the outage",
-                            column.name(),
-                            short.name_within()
-                        )
-                    }
-                    None => format!("{} can reset hosts", column.name()),
+            Some(loser) => {
+                let loser = self.columns[loser].name_within();
+                format!("{} do equally well, and better than {loser}{}", names(&left), self.no_rescue())
+            }
+            None => format!("No setting is clearly better in {}{}", counted(self.runs, "run"), self.no_rescue()),
+        }
+    }
+
+    /// Says what speaks for the column that beats the `others`. A harm says more than that a limit on it was broken.
+    fn advantage(&self, leader: usize, others: &[usize]) -> String {
+        let harms = Kind::ALL.into_iter().filter(|kind| *kind != Kind::BreaksLimits).map(Gain::Less);
+        let gains = harms.chain([Gain::SplitBrain, Gain::Less(Kind::BreaksLimits), Gain::Gate, Gain::Safety]);
+        let mut pairs = gains.flat_map(|gain| others.iter().map(move |other| (gain, *other)));
+        let is_plain =
+            |gain, other| self.gains(gain, leader, other) && (gain == Gain::Safety || !self.gains(gain, other, leader));
+        match pairs.find(|(gain, other)| is_plain(*gain, *other)).expect("it has won by one of these") {
+            (Gain::Less(kind), other) => {
+                let [none, least, less] = kind.words(self.things());
+                match others.iter().all(|other| is_plain(Gain::Less(kind), *other)) {
+                    _ if kind.is_absent(&self.columns[leader]) => none,
+                    true => least,
+                    false => format!("{less} than {}", self.columns[other].name_within()),
                 }
             }
-            (None, None) if !self.columns.iter().any(Column::is_tested) => {
-                "No setting is the best, because the runs tested none of them".to_owned()
-            }
-            (None, None) if matches!(self.decide(), Decision::Trade) => {
-                let things = if self.has_volumes || self.has_machines { things } else { "leases" };
-                format!("No setting is the best for all {things}: some gain, and others lose")
-            }
-            (None, None) if !self.is_incident => {
-                format!("No setting is clearly better in {}", counted(self.runs, "run"))
-            }
-            (None, None) if self.columns.iter().any(was_lucky) => {
-                format!("None of these settings is sure to save the {things} in an outage like it")
-            }
-            (None, None) => format!("None of these settings would have saved the {things}"),
+            (gain, other) => self.words_of_gain(gain, leader, other),
         }
     }
 
-    fn leader_cannot_fence(&self) -> bool {
-        self.best().is_some_and(|(index, _)| self.columns[index].cannot_fence)
+    fn words_of_gain(&self, gain: Gain, one: usize, other: usize) -> String {
+        match gain {
+            Gain::Safety if self.gains(gain, other, one) => "avoids one hazard".to_owned(),
+            Gain::Safety => "is safer".to_owned(),
+            Gain::SplitBrain => "has less split brain".to_owned(),
+            Gain::Gate => "passes the gate".to_owned(),
+            Gain::Less(kind) => {
+                let [_, _, less] = kind.words(self.things());
+                self.differences.traded(kind, one, other).map_or(less, |thing| format!("is better for {thing}"))
+            }
+        }
+    }
+
+    /// Says how a column would have helped in an incident. `None`: it would not, or there was none.
+    fn rescue(&self, column: &Column) -> Option<String> {
+        (self.is_incident && column.keeps_leases()).then(|| match self.saves_all(column) {
+            true => format!("would have saved the {}", self.things()),
+            false => format!("would have kept the leases, but not all {}", self.things()),
+        })
+    }
+
+    fn saves_all(&self, column: &Column) -> bool {
+        self.is_incident && column.saves() && column.stuck.is_empty()
+    }
+
+    fn no_rescue(&self) -> String {
+        match self.is_incident && !self.columns.iter().any(Column::keeps_leases) {
+            true => format!("; none of these settings is sure to save the {} in an outage like it", self.things()),
+            false => String::new(),
+        }
     }
 
     /// Explains the mark "can reset hosts". `None`: no column has it.
@@ -168,13 +211,16 @@ impl Comparison {
         if self.columns.iter().any(|column| column.runs_breaking_limits.is_some()) {
             sentences.push("The limits are the file's `never` and `max_downtime`.");
         }
+        if self.columns.iter().any(|column| column.unlocked_writes.is_some_and(|it| it.value > 0.0)) {
+            sentences.push("An unlocked write reaches a volume after its host has lost the lock.");
+        }
         if self.columns.iter().any(Column::is_present) {
             sentences.push("The column \"as it is\" uses the scenario's own settings.");
         }
         if self.columns.iter().any(|column| column.two_owners_seconds.value > 0.0) {
             sentences.push("Split brain per run is the time during which two hosts own one lease.");
         }
-        if self.columns.iter().any(|column| self.adopts_in_vain(column)) {
+        if self.columns.iter().any(|column| column.hazards.contains(&Hazard::AdoptionFails)) {
             sentences.push("Adoption means that a new lvmlockd takes over the locks of one that has crashed.");
         }
         if self.columns.iter().any(|column| self.gives_up_timeout(column)) {
@@ -186,7 +232,7 @@ impl Comparison {
     /// Says what follows from the comparison, in sentences.
     #[doc(hidden)]
     pub fn what_to_do(&self) -> String {
-        let mut text = match (&self.advice, self.winner().map(|index| &self.columns[index])) {
+        let mut text = match (&self.advice, self.best().map(|index| &self.columns[index])) {
             (Some(advice), _) => advice.text.clone(),
             (None, _) if self.columns.iter().all(|column| column.split_brains.value > 0.0) => {
                 "None of these settings prevents the split brain. `leaselab simulate` shows its cause.".to_owned()
@@ -198,7 +244,7 @@ impl Comparison {
                     best.settings
                 )
             }
-            (None, None) if self.leader_cannot_fence() => {
+            (None, None) if self.leader().is_some_and(|index| self.columns[index].cannot_fence) => {
                 "Do not choose a setting from these runs: one that cannot fence may do less harm, and pass the gate, \
                  only because it leaves hosts running. Compare your other settings with power_management=honest."
                     .to_owned()
@@ -212,12 +258,6 @@ impl Comparison {
             if let Some(thing) = self.left_down(index) {
                 text += &format!(" With {}, {thing} can stay down.", column.name_within());
             }
-        }
-        let protects_less = |column: &Column| self.columns.iter().any(|other| column.protects_less_than(other));
-        let chosen = self.winner().map_or(&self.columns[..], |index| &self.columns[index..=index]);
-        if chosen.iter().any(protects_less) {
-            text += " Without a fast kill command, a volume stays writable after it loses its lock. The table does not \
-                     count that risk.";
         }
         text.extend(self.before_a_change().map(|warning| format!(" {warning}")));
         text

@@ -30,10 +30,12 @@ const NAMES_MAX: usize = 3;
 pub(super) enum Kind {
     TwoOwnersSeconds,
     SplitBrains,
+    NeverJoined,
     BreaksLimits,
     Resets,
     Killed,
     LostLeases,
+    UnlockedWrites,
     Paused,
     FailedWrites,
     StillDown,
@@ -41,13 +43,15 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    const ALL: [Kind; 10] = [
+    pub(super) const ALL: [Kind; 12] = [
         Kind::TwoOwnersSeconds,
         Kind::SplitBrains,
+        Kind::NeverJoined,
         Kind::BreaksLimits,
         Kind::Resets,
         Kind::Killed,
         Kind::LostLeases,
+        Kind::UnlockedWrites,
         Kind::Paused,
         Kind::FailedWrites,
         Kind::StillDown,
@@ -61,6 +65,8 @@ impl Kind {
             Kind::TwoOwnersSeconds => is_zero(column.two_owners_seconds),
             Kind::SplitBrains => is_zero(column.split_brains),
             Kind::BreaksLimits => column.runs_breaking_limits.unwrap_or(0) == 0,
+            Kind::NeverJoined => is_zero(column.never_joined),
+            Kind::UnlockedWrites => column.unlocked_writes.is_none_or(is_zero),
             Kind::Resets => is_zero(column.resets),
             Kind::Killed => is_zero(column.killed),
             Kind::LostLeases => is_zero(column.lost_leases),
@@ -80,12 +86,14 @@ impl Kind {
             Kind::TwoOwnersSeconds => shorter("time with two owners"),
             Kind::SplitBrains => fewer("has", "split brains"),
             Kind::BreaksLimits => fewer("exceeds the scenario's limits in", "runs"),
+            Kind::NeverJoined => fewer("has", "failed joins"),
+            Kind::UnlockedWrites => fewer("has", "writes without a lock"),
             Kind::Resets => fewer("resets", "hosts"),
             Kind::Killed => fewer("kills", things),
             Kind::LostLeases => fewer("loses", "leases"),
             Kind::Paused => fewer("pauses", "VMs"),
             Kind::FailedWrites => fewer("has", "volumes with failed writes"),
-            Kind::StillDown => fewer("leaves", "volumes out of use"),
+            Kind::StillDown => fewer("leaves", &format!("{things} down")),
             Kind::DowntimeSeconds => shorter("downtime"),
         }
     }
@@ -98,6 +106,8 @@ impl Kind {
             Kind::TwoOwnersSeconds => of_cluster(run.two_owners),
             Kind::SplitBrains => of_cluster(run.has_split_brain().into()),
             Kind::BreaksLimits => of_cluster(run.breaks_limits.into()),
+            Kind::NeverJoined => of_cluster(run.details.never_joined.len() as u64),
+            Kind::UnlockedWrites => of_cluster(run.details.has_unlocked_write.into()),
             Kind::Resets => of_cluster(run.resets),
             Kind::LostLeases => of_cluster(run.has_lost_leases.into()),
             Kind::Paused => of_cluster(run.paused),
@@ -247,10 +257,10 @@ impl Differences {
                 };
                 let (in_all, of_things) = sums(harm, &runs[one], &runs[other]);
                 if in_all.seeds > 0 || !of_things.is_empty() {
-                    all.push(difference(None, in_all, pairs.len()));
+                    all.push(difference(None, in_all, 1));
                 }
                 for (thing, sums) in &of_things {
-                    all.push(difference(Some(*thing), *sums, pairs.len() * of_things.len()));
+                    all.push(difference(Some(*thing), *sums, of_things.len()));
                 }
             }
         }
@@ -273,15 +283,21 @@ impl Differences {
         self.between(kind, one, other).any(|(difference, more)| difference.is_clear && more < 0.0)
     }
 
-    /// Whether `one` gains against `other`, loses nowhere clearly, and has no more of the harm in all.
-    pub(super) fn beats(&self, kind: Kind, one: usize, other: usize) -> bool {
+    /// Whether `one` gains against `other`. A gain for one thing does not count if chance hides a greater loss.
+    pub(super) fn has_less(&self, kind: Kind, one: usize, other: usize) -> bool {
         let has_more = self.between(kind, one, other).any(|(difference, more)| difference.of.is_none() && more > 0.0);
-        self.gains(kind, one, other) && !self.gains(kind, other, one) && !has_more
+        self.gains(kind, one, other) && (self.gains(kind, other, one) || !has_more)
     }
 
     /// Whether some things clearly gain with `one` in place of `other`, and some clearly lose.
-    pub(super) fn is_trade(&self, kind: Kind, one: usize, other: usize) -> bool {
+    fn is_trade(&self, kind: Kind, one: usize, other: usize) -> bool {
         self.gains(kind, one, other) && self.gains(kind, other, one)
+    }
+
+    /// Names a thing that gains with `one`, if another one loses.
+    pub(super) fn traded(&self, kind: Kind, one: usize, other: usize) -> Option<&str> {
+        let mut gains = self.between(kind, one, other).filter(|(difference, more)| difference.is_clear && *more < 0.0);
+        gains.find_map(|(difference, _)| difference.of.as_deref()).filter(|_| self.is_trade(kind, one, other))
     }
 
     /// Names one of these `things` that is still down clearly more often with `one` than with `other`.
@@ -291,17 +307,11 @@ impl Differences {
         })?;
         difference.of.as_deref()
     }
-
-    /// Whether no harm differs clearly between two columns.
-    fn are_alike(&self, one: usize, other: usize) -> bool {
-        Kind::ALL.into_iter().all(|kind| self.between(kind, one, other).all(|(difference, _)| !difference.is_clear))
-    }
 }
 
 impl Comparison {
     /// Returns a sentence about each clear difference of single things: those in downtime against the best column, or
-    /// else the first, all in which the best column loses, and all in which one thing gains and another loses. Also names
-    /// what cannot be told from the best column.
+    /// else the first, all in which the best column loses, and all in which one thing gains and another loses.
     pub fn pairs(&self) -> Vec<String> {
         self.pairs_with(true)
     }
@@ -309,7 +319,7 @@ impl Comparison {
     /// Returns the sentences of [`Comparison::pairs`]. Without `has_details`, only those that qualify the headline.
     #[doc(hidden)]
     pub fn pairs_with(&self, has_details: bool) -> Vec<String> {
-        let (winner, all) = (self.winner(), &self.differences);
+        let (winner, all) = (self.best(), &self.differences);
         let first = winner.unwrap_or(0);
         let others = (0..self.columns.len()).filter(|index| *index != first);
         let order = [first].into_iter().chain(others).collect::<Vec<_>>();
@@ -328,11 +338,6 @@ impl Comparison {
                     {
                         sentences.push(sentence);
                     }
-                }
-                if winner == Some(one) && all.are_alike(one, other) {
-                    let [one, other] = [one, other].map(|index| self.columns[index].name_within());
-                    sentences
-                        .push(format!("Chance could explain any difference between {one} and {other} in these runs."));
                 }
             }
         }

@@ -8,6 +8,7 @@ mod tables;
 pub use point::{Badness, Curve, Point, PointRuns, Standing};
 
 use super::Comparison;
+use crate::account::longest_reconnect;
 use point::CURVES;
 use scenarios::{Scenario, moments};
 use serde::Serialize;
@@ -52,7 +53,11 @@ impl SweptFile {
     /// `comparison` has a column for each good point, because only those values are candidates.
     pub fn new(scenario: &Scenario, comparison: &Comparison) -> SweptFile {
         let one_moment = moments::why_only_one(scenario).map(|why| format!("Only one fault timing was tested: {why}."));
-        let warnings = comparison.warnings.iter().cloned().chain(one_moment).chain(comparison.cautions());
+        let lacks_reconnect = tune::scripted::has_outage(scenario) && longest_reconnect(scenario) == 0;
+        let reconnect = lacks_reconnect
+            .then(|| "The length of the outage includes the time to reconnect, such as an iSCSI login.".to_owned());
+        let warnings =
+            comparison.warnings.iter().cloned().chain(reconnect).chain(one_moment).chain(comparison.cautions());
         SweptFile {
             scenario: comparison.scenario.clone(),
             title: scenario.title().to_owned(),

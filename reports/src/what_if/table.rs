@@ -75,6 +75,8 @@ impl Comparison {
         add("Runs with a split brain", percent, Place::Chart, |column| Some(column.split_brains));
         add("Split brain per run", (1.0, 2, " s", 1.0), Place::Chart, |column| Some(column.two_owners_seconds));
         add("Volumes with two writers", count, Place::Chart, |column| column.volumes_written_twice);
+        add("Runs with unlocked writes", percent, Place::Chart, |column| column.unlocked_writes);
+        add("Runs with lesser violations", percent, Place::Table, |column| column.lesser_violations);
         add("Volumes with I/O errors", count, Place::Table, |column| column.volumes_with_failed_writes);
         let [median, worst, never] = if self.has_volumes {
             ["Median time out of use", "Out of use, worst 1 %", "Still out of use per run"]

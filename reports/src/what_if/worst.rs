@@ -51,7 +51,7 @@ impl Comparison {
     /// Whether a setting is dangerous, was not tested, or did more harm than downtime.
     pub fn needs_care(&self) -> bool {
         let is_doubtful = |column: &Column| {
-            column.watchdog_too_short || column.is_hazardous() || !column.is_tested() || column.cannot_fence
+            column.watchdog_too_short || !column.hazards.is_empty() || !column.is_tested() || column.cannot_fence
         };
         self.danger().is_some() || self.worst_damage().is_some() || self.columns.iter().any(is_doubtful)
     }

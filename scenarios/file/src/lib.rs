@@ -50,6 +50,7 @@ pub mod scenario;
 pub mod settings;
 pub mod site;
 pub mod strays;
+pub mod timeouts;
 pub mod timers;
 pub(crate) mod typography;
 pub mod unused;

@@ -124,9 +124,7 @@ pub fn has_fixed_moment(scenario: &Scenario) -> bool {
 
 /// Returns the longest time between two renewals of a healthy host.
 pub fn period_micros(scenario: &Scenario) -> u64 {
-    let of_lockspaces = (0..scenario.lockspaces.len()).filter_map(|index| scenario.own_io_timeout(index));
-    let io_timeout = scenario.hosts.iter().map(|host| host.io_timeout.high).chain(of_lockspaces.map(u64::from)).max();
-    2 * io_timeout.unwrap_or(0) * SECOND + SECOND / 2
+    2 * crate::timeouts::io_timeouts(scenario).high * SECOND + SECOND / 2
 }
 
 /// Returns the delay with which a seed tests limits on harm, in microseconds. Steps of the golden ratio spread any number

@@ -24,6 +24,7 @@ use crate::reader::MistakeKind;
 use crate::released::translated;
 use crate::retries::{self, Retries};
 use crate::scenario::Scenario;
+use crate::timeouts::timeouts;
 use std::fmt;
 use std::str::FromStr;
 use toml::{Table, Value};
@@ -200,6 +201,16 @@ impl Scenario {
         self
     }
 
+    /// Removes the io_timeouts of the lockspaces if no lease would get that of the hosts otherwise.
+    fn let_lockspaces_follow(&self, file: &mut Table) {
+        let used = timeouts(self);
+        for (index, lockspace) in tables_mut(file, "lockspace").enumerate() {
+            if used.iter().all(|it| it.is_own) && used.iter().any(|it| it.lockspace == index) {
+                lockspace.remove("io_timeout");
+            }
+        }
+    }
+
     /// Writes the present io_timeout into the lockspace of the hosted engine, if no lease needs the hosts' own there. Its
     /// agent joins it, and knows nothing of vdsm's setting.
     fn keep_io_timeout_of_hosted_engine(&self, file: &mut Table) {
@@ -234,10 +245,13 @@ impl Scenario {
             let value = text.parse().map(Value::Integer).or_else(|_| text.parse().map(Value::Boolean));
             let value = value.unwrap_or_else(|_| Value::from(text.as_str()));
             if key == "io_timeout" {
+                self.let_lockspaces_follow(&mut file);
                 self.keep_io_timeout_of_hosted_engine(&mut file);
             }
             if faults::is_key(key) {
                 faults::set(&mut file, key, value)?;
+            } else if key == "lesser_violations" {
+                table_mut(&mut file, "expect").insert(key.to_owned(), value);
             } else if storage::KEYS.contains(&key) {
                 storage::set(&mut file, key, value)?;
             } else if vms::KEYS.contains(&key) && !self.vms.is_empty() {

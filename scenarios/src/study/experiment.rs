@@ -84,6 +84,10 @@ impl<'a> Experiment<'a> {
         Experiment { scenario: Cow::Borrowed(scenario), profile, settings: Settings::default() }
     }
 
+    pub fn owning(scenario: Scenario, profile: ProfileName) -> Experiment<'a> {
+        Experiment { scenario: Cow::Owned(scenario), profile, settings: Settings::default() }
+    }
+
     /// Applies a profile and settings as `gate --profile --set` does.
     ///
     /// # Errors
@@ -148,6 +152,12 @@ impl<'a> Experiment<'a> {
     /// Like [`Experiment::judge`], and also looks for the violations that the file lists, as the gate does.
     pub fn judge_as_gate(&self, seeds: Range<u64>, runner: Runner<'_>) -> Judgement {
         let mut judgement = self.judge(seeds, runner);
+        judgement.lacks_expected = judgement.ruling().is_green() && self.lacks_expected(runner);
+        judgement
+    }
+
+    /// Whether the gate looks in vain for the violations that the file lists.
+    pub fn lacks_expected(&self, runner: Runner<'_>) -> bool {
         let shows = |witness: &Witness| {
             let is_hard = witness.seed.is_some_and(hard_cases::is_hard);
             let others = if is_hard { hard_cases::beside(&self.scenario, &SEARCHED) } else { SEARCHED };
@@ -155,13 +165,9 @@ impl<'a> Experiment<'a> {
             let search = self.search(runner).preparing(&wanting).past(Acceptance::default());
             search.first(&self.scenario, witness.seed.into_iter().chain(others)).is_some()
         };
-        if let listed @ [_, ..] = self.scenario.expected(self.profile).witnesses()
-            && judgement.ruling().is_green()
-        {
-            let needs_all = self.acceptance().record.causes.is_none();
-            judgement.lacks_expected = !if needs_all { listed.iter().all(shows) } else { listed.iter().any(shows) };
-        }
-        judgement
+        let listed = self.scenario.expected(self.profile).witnesses();
+        let needs_all = self.acceptance().record.causes.is_none() || listed.is_empty();
+        !if needs_all { listed.iter().all(shows) } else { listed.iter().any(shows) }
     }
 
     /// Makes one plain run for each seed, and counts all that fail.

@@ -67,6 +67,8 @@ pub struct Judgement {
     pub gaps: Gaps,
     /// The longest single downtime in any run.
     pub downtime_micros_max: Option<u64>,
+    /// In how many runs a host lost its leases.
+    pub lost_leases: u64,
     /// How many hard cases had a failure that the file lists.
     pub accepted_hard_cases: u64,
     /// A hard case that passes although it has a violation that the file does not list.
@@ -112,8 +114,8 @@ impl Judgement {
             failed: u64::from(failure.is_some()),
             failure,
             downtime_micros_max: report.harm.downtimes.iter().map(|downtime| downtime.micros()).max(),
+            lost_leases: report.harm.has_lost_leases.into(),
             is_cut: outcome.stopped,
-
             is_contradictory,
             open,
             ..Judgement::default()
@@ -145,8 +147,8 @@ impl Judgement {
         self.gaps.doubts.extend(later.gaps.doubts);
         self.downtime_micros_max = self.downtime_micros_max.max(later.downtime_micros_max);
         self.accepted_hard_cases += later.accepted_hard_cases;
+        self.lost_leases += later.lost_leases;
         self.is_cut |= later.is_cut;
-
         self.is_contradictory |= later.is_contradictory;
         self.open.merge(later.open);
     }

@@ -4,6 +4,7 @@
 //! The simulator tries to follow that path, which gives a trace.
 
 use crate::arguments::Detail;
+use crate::terminal::interrupt::may_go_on;
 use harness::internal::check::FileSubject;
 use harness::internal::check::counterexample::{Counterexample, PathForm};
 use harness::internal::check::search::Answer;
@@ -11,12 +12,15 @@ use harness::internal::check::stuck::StuckStates;
 use harness::internal::describe::run::failure_with;
 use harness::internal::invocation::Invocation;
 use model::checker::search::{Order, Stop};
+use remedies::Remedies;
 use reports::account::Account;
 use reports::outcome;
 use reports::proof::BallotResult;
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use reports::searched::Searched;
 use reports::table::short;
+use scenarios::cause::Effort;
+use scenarios::origin::is_own;
 use scenarios::{ProfileName, Scenario};
 use std::fmt::Write as _;
 use text::number::{counted, grouped};
@@ -27,17 +31,26 @@ const LAST_STEPS: usize = 30;
 
 /// Returns the text that `check` always prints about a search. `again` is the command that repeats it.
 pub(super) fn brief_text(
-    answer: &Answer,
+    (answer, searched): (&Answer, Option<&Remedies>),
     subject: &FileSubject<'_>,
     invocation: &Invocation,
     again: &str,
     detail: Detail,
 ) -> String {
     if answer.judged.property.is_some() {
-        violation_text(answer, subject, invocation, again)
+        violation_text((answer, searched), subject, invocation, again)
     } else {
         proof_text(answer, subject, detail)
     }
+}
+
+/// Looks for the cause of a counterexample. `None`: there is none, or it is not worth the time.
+pub(super) fn cause(answer: &Answer, subject: &FileSubject<'_>, is_for_page: bool) -> Option<Remedies> {
+    let (found, trace) = answer.found.as_ref().zip(answer.trace())?;
+    let account = Account::of_run(trace, &may_go_on).ok()?;
+    let is_wanted = is_own(subject.scenario) || answer.property().is_some_and(|it| it.rule().is_split_brain);
+    let search = || is_wanted.then(|| Remedies::search(trace, &account, None, Effort::usual(&may_go_on), is_for_page));
+    Remedies::of_fixes(&found.closed_by, trace, &account).or_else(search).filter(|_| may_go_on())
 }
 
 /// Describes a search that has found no violation: what it proves, and what it does not.
@@ -117,7 +130,12 @@ fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
 }
 
 /// Describes a violation: what happened, who has found it, and what to do.
-fn violation_text(answer: &Answer, subject: &FileSubject<'_>, invocation: &Invocation, again: &str) -> String {
+fn violation_text(
+    (answer, searched): (&Answer, Option<&Remedies>),
+    subject: &FileSubject<'_>,
+    invocation: &Invocation,
+    again: &str,
+) -> String {
     let judged = &answer.judged;
     let account = answer.trace().and_then(|trace| Account::of_run(trace, &|| true).ok());
     let mut first_lines =
@@ -126,6 +144,9 @@ fn violation_text(answer: &Answer, subject: &FileSubject<'_>, invocation: &Invoc
         first_lines += "So the verdict is undecided.\n";
     }
     let mut text = failure_with(judged, &first_lines, account.as_ref(), again) + "\n";
+    if let Some(cause) = searched.and_then(|it| it.cause.as_ref()) {
+        let _ = writeln!(text, "Its cause. {}\n", cause.text);
+    }
     text += &changes_text(subject);
     if let Some(found) = &answer.found {
         text += &answer.proof.finder_lines(answer.states());

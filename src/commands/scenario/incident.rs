@@ -65,7 +65,7 @@ pub(super) fn report(
 }
 
 fn what_to_do(advice: &Advice, scenario: &Scenario) -> String {
-    let mut text = timeout_advice::paragraph(advice, scenario, scripted::setting(scenario).watchdog);
+    let mut text = timeout_advice::paragraph(advice, scenario, scripted::slowest(scenario).watchdog);
     text += &format!(" {}", tune::words::IO_TIMEOUT_MEANS);
     if advice.raises() {
         text += " Never change it host by host, or two hosts can own one lease. To learn where to set it, and how, \

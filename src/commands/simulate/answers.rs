@@ -123,11 +123,12 @@ impl Answers<'_> {
         if !self.looks_longer && self.is_caused_by_settings(run.head()) {
             self.print_advice_against_settings(&run.head().scenario, screen)?;
         } else if !screen.is_quiet || self.looks_longer {
-            searched = search_cause(run, account, self.looks_longer, self.run_files.has_pages());
-            let (file, given) =
-                (harness::internal::input::selection::word(&run.head().scenario), self.invocation.parsed_settings());
+            let own = &run.head().scenario;
+            let (word, given) = (harness::internal::input::selection::word(own), self.invocation.parsed_settings());
+            let file = self.without_settings.iter().find(|it| it.file == own.file).unwrap_or(own);
             let is_plain = self.invocation.behaviours.is_empty() && run.head().mutant.is_none();
-            searched = searched.map(|it| if is_plain { it.with_gate(&file, &given, run.head().profile) } else { it });
+            let file = is_plain.then(|| remedies::UsersFile::new(&word, file, &given));
+            searched = search_cause(run, account, file, self.looks_longer, self.run_files.has_pages());
             let longer = (!self.looks_longer).then(|| again(&run.head().case(), self.invocation) + " --root-causes");
             print_advice(run, account, (searched.as_ref(), longer.as_deref()), self.detail, screen)?;
         }

@@ -18,7 +18,7 @@ pub(super) fn value(scenario: &Scenario, name: &str) -> Option<f64> {
     let hosts = scenario.hosts.iter();
     let mounts = (0..scenario.storages.len()).filter_map(|storage| scenario.mount(storage));
     match name {
-        _ if is_io_timeout => common(hosts.map(|host| exact(host.io_timeout))),
+        _ if is_io_timeout => exact(scenarios::timeouts::io_timeouts(scenario)),
         "watchdog" => common(hosts.map(|host| exact(host.watchdog?))),
         "kill_grace" => common(hosts.map(|host| Some(host.kill_grace as f64))),
         "timeo" => common(mounts.map(|mount| Some(mount.timeo.into()))),

@@ -20,7 +20,6 @@ const SEEDS_WITH_LIMITS: u64 = 40;
 const SEEDS_OF_GRID: u64 = 10;
 /// A good value beside a bad one gets so many times the runs, because harm begins as a rare event.
 const AT_AN_EDGE: u64 = 5;
-const AT_AN_EDGE_OF_GRID: u64 = 3;
 const PAIRS_MAX: usize = 1_000;
 
 pub(super) fn run(arguments: &Arguments, scenarios: &[Scenario], screen: &mut Screen) -> Result<u8, Misuse> {
@@ -111,11 +110,10 @@ fn try_all(
     choices: &mut Vec<Choice>,
     is_quiet: bool,
 ) -> Result<(), (Stop, usize)> {
-    let Range { start, end } = arguments.seeds.clone().unwrap_or(match arguments.sweep.len() {
-        2.. => 0..SEEDS_OF_GRID,
-        _ if files.iter().all(|file| moments::has_limits(file.work.scenario)) => 0..SEEDS_WITH_LIMITS,
-        _ => 0..SEEDS,
-    });
+    let has_limits = files.iter().all(|file| moments::has_limits(file.work.scenario));
+    let usual = arguments.seeds.clone().unwrap_or(0..if has_limits { SEEDS_WITH_LIMITS } else { SEEDS });
+    let Range { start, end } =
+        if arguments.sweep.len() > 1 && arguments.seeds.is_none() { 0..SEEDS_OF_GRID } else { usual.clone() };
     let progress = Progress::of_similar("points", (places.len() * files.len()) as u64, is_quiet);
     for (index, at) in places.iter().enumerate() {
         let points = files.iter_mut().map(|file| file.point(index, start..end, &progress).inspect(|_| progress.add(1)));
@@ -123,8 +121,7 @@ fn try_all(
     }
     drop(progress);
 
-    let factor = if arguments.sweep.len() > 1 { AT_AN_EDGE_OF_GRID } else { AT_AN_EDGE };
-    let more = start..start.saturating_add((end - start).saturating_mul(factor));
+    let more = start..start.saturating_add((usual.end - start).saturating_mul(AT_AN_EDGE));
     let (progress, mut deepened) = (Progress::new("points at edges", None, is_quiet), Vec::new());
     loop {
         let Some(edge @ (index, file)) = edges(choices).find(|edge| !deepened.contains(edge)) else { return Ok(()) };

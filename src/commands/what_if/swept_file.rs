@@ -13,11 +13,7 @@ use scenarios::acceptance::Acceptance;
 use scenarios::{Experiment, RunId, RunKind, Scenario, Settings, SplitBrainSearch, moments};
 use std::cell::OnceCell;
 use std::ops::Range;
-use tune::hazard::is_open_after_upgrade;
 use tune::scripted;
-
-const OPEN_AFTER_UPGRADE: &str =
-    "this needs a newer sanlock, and with 5.1.1 a host that joins can take the lease of a healthy host";
 
 pub(super) struct FileSweep<'a> {
     /// Its variants are those of the samples.
@@ -49,7 +45,7 @@ impl<'a> FileSweep<'a> {
         let (mut all, mut waits, mut experiments) = (Vec::new(), Vec::new(), Vec::new());
         for (choice, variant) in choices.iter().zip(&plain) {
             // The wait for the storage follows a swept io_timeout, as in the advice of `tune`, unless the user has set it.
-            let wait = scripted::other_wait(variant).filter(|_| arguments.is_swept("io_timeout"));
+            let wait = scripted::other_wait(variant).filter(|_| arguments.swept().value("io_timeout").is_some());
             let wait = wait.filter(|wait| {
                 let keys = wait.0.iter().map(|(key, _)| key.as_str()).chain(["fails_after"]);
                 keys.map(|key| choice.value(key)).all(|value| value.is_none())
@@ -106,10 +102,7 @@ impl<'a> FileSweep<'a> {
 
         let column = self.work.with_timeouts(Column::new(settings.to_string(), &sample, variant, scenario), variant);
         let runs = PointRuns::new(variant, profile, &sample, gate.as_ref());
-        let needs_newer_sanlock = self.frame.needs_newer_sanlock(&column);
-        let hazard = self.work.hazards_of(variant).first().map(|hazard| hazard.words());
-        let is_open = needs_newer_sanlock && is_open_after_upgrade(variant);
-        let mut point = Point::new(runs, &column, hazard.or(is_open.then_some(OPEN_AFTER_UPGRADE)));
+        let mut point = Point::new(runs, &column);
         let failure = gate.as_ref().and_then(|gate| gate.failure.as_ref());
         let (worst, property) = match runs.worst() {
             Some(place) => (Some(RunId::new(kind, seeds.start + place as u64)), None),
@@ -119,7 +112,7 @@ impl<'a> FileSweep<'a> {
         point.again = worst.map(|run| self.command(index, run) + &wanted);
         point.wait = self.waits[index].as_ref().map(Settings::to_string);
         point.failover_seconds = (!lacks_timeout(variant)).then(|| failover(variant));
-        point.needs_newer_sanlock = needs_newer_sanlock;
+        point.needs_newer_sanlock = self.frame.needs_newer_sanlock(&column);
         if index == self.samples.len() {
             self.samples.push(sample);
             self.results.push((column, worst));
@@ -161,6 +154,7 @@ impl<'a> FileSweep<'a> {
         let columns = good.map(|((column, _), _)| column.clone()).collect::<Vec<_>>();
         let has_good_value = !columns.is_empty();
         let mut file = SweptFile::new(scenario, &Comparison { columns, ..self.frame.clone() });
+        file.title = arguments.title_of(scenario);
         let split = choices.iter().position(|choice| choice.points[own].badness == Some(Badness::SplitBrain));
         let acceptance = Acceptance::of(scenario, profile);
         (file.has_split_brains, file.known_bugs) =
@@ -199,6 +193,6 @@ fn moves_faults(variant: &Scenario) -> bool {
 }
 
 fn failover(variant: &Scenario) -> Estimate {
-    let [low, value, high] = [0.025, 0.5, 0.975].map(|share| scripted::setting(variant).next_owner(share));
+    let [low, value, high] = [0.025, 0.5, 0.975].map(|share| scripted::slowest(variant).next_owner(share));
     Estimate { value, low, high: Some(high), is_lower_bound: false }
 }

@@ -23,7 +23,7 @@ pub(super) fn print(
 ) -> Result<(), Misuse> {
     let is_verbose = work.arguments.verbose;
     let headline = comparison.worst().into_iter().chain([comparison.headline()]).map(|sentence| sentence + ".");
-    let needs_care = comparison.winner().is_none() || comparison.needs_care();
+    let needs_care = comparison.best().is_none() || comparison.needs_care();
     screen.long_headline(crate::terminal::colour::severity_if(false, needs_care), &headline.collect::<Vec<_>>())?;
     // This warning limits the advice, so it follows that.
     let warning = work.io_timeout_warning();

@@ -1,6 +1,7 @@
 //! Tests the account of a run: its steps, its cause and its remedies.
 
 mod agree_with_trace;
+mod causes;
 mod remedies;
 mod steps;
 mod subjects;

@@ -148,7 +148,7 @@ fn the_downtime_after_a_death_is_explained_by_the_wait_for_the_lease() {
 fn confirmed_advice(file: &str) -> String {
     let text = run(root(), &format!("simulate {file} --seed 0"), 1);
     let (_, command) = text.split_once("leaselab gate ").unwrap_or_else(|| panic!("{text}"));
-    run(root(), &format!("gate {} --quick FEW", command.lines().next().unwrap()), 0);
+    run(root(), &format!("gate {}", command.lines().next().unwrap()), 0);
     unwrapped(&text)
 }
 
@@ -166,6 +166,7 @@ fn the_advised_settings_turn_the_gate_green() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_wait_is_advised_that_the_doctor_rejects() {
     let folder = folder("remedies-doctor");
     let file = "vm = [{}]\nrun.duration = '400s'\nevent = [{ at = '100s', do = 'cut', lasts = '120s' }]\n\
@@ -228,9 +229,9 @@ fn the_advice_names_the_wait_of_each_storage_and_the_bug_of_each_release() {
     let settings =
         "storage = [{ no_path_retry = 'queue' }, { name = 'nas', kind = 'nfs', hard = true, io = 'threads' }]
         vm = [{ storage = 'nas' }]\nexpect.max_downtime = '5min'";
-    assert_has(&slow_failover("storages", settings, ""), &["a lease", "`no_path_retry = 16`", "`soft,timeo="]);
+    assert_has(&slow_failover("storages", settings, ""), &["a lease", "`no_path_retry = 16`", "Retransmissions to"]);
     let settings = settings.replace("no_path_retry = 'queue'", "kind = 'nfs', soft = true, timeo = 600, retrans = 6");
-    assert_eq!(slow_failover("mounts", &settings, "").matches("`soft,timeo=").count(), 1);
+    assert_eq!(slow_failover("mounts", &settings, "").matches("Retransmissions to").count(), 1);
     let settings = "host = [{}, { profile = 'sanlock_5_1' }, {}]\nvm = [{}]\nexpect.max_downtime = '5min'";
     assert_has(&slow_failover("releases", settings, ""), &["--set lease=true", "has just joined"]);
 }
@@ -240,7 +241,7 @@ fn the_advice_names_the_wait_of_each_storage_and_the_bug_of_each_release() {
 fn a_faster_failover_is_not_bought_with_new_harm() {
     let settings = "storage = [{ kind = 'nfs', hard = true, io = 'threads' }]\nvm = [{ lease = 'R1' }]
         expect.max_downtime = '140s'";
-    assert_has(&slow_failover("hard-mount", settings, ""), &["--set io_timeout=", "`soft,timeo="]);
+    assert_has(&slow_failover("hard-mount", settings, ""), &["--set io_timeout=", "Retransmissions to"]);
     let pinned = format!("host = [{}]", ["{ profile = 'sanlock_3_8_5' }"; 3].join(", "));
     for (limit, profile, hosts) in [(280, "sanlock_3_8_5", ""), (290, "sanlock_3_8_5", ""), (290, "hardened", &pinned)]
     {

@@ -135,11 +135,15 @@ fn an_accepted_loss_is_named_in_the_first_lines() {
 fn what_if_gives_the_advice_of_tune_without_a_false_superlative() {
     let what_if = |rest: &str| json_of(&format!("what-if vm-storage-loss --seeds 20 --outage {rest}"));
     let found = what_if("75s --set io_timeout=10 --set io_timeout=15 --set io_timeout=13");
-    assert_eq!((&found["answer"], &found["advice"]["io_timeout"]), (&"io_timeout=13 kills no VMs".into(), &13.into()));
+    assert_eq!(found["answer"], "io_timeout=15 and io_timeout=13 do equally well, and better than io_timeout=10");
+    assert_eq!(found["advice"]["io_timeout"], 13);
     assert!(found["harm"].to_string().contains("a VM was killed 15 times in 20 runs"), "{found}");
     let found = what_if("120s --set io_timeout=20,no_path_retry=31 --set io_timeout=24,no_path_retry=39");
-    assert_eq!((&found["best"], &found["advice"]["io_timeout"]), (&Value::Null, &21.into()));
-    assert!(found["answer"].to_string().contains("no_path_retry=31 is too short"), "{found}");
+    assert_eq!((&found["columns"][0]["is_enough"], &found["advice"]["io_timeout"]), (&false.into(), &21.into()));
+    assert!(
+        found["columns"][1]["can_reset_hosts"] == true && found["best"] != found["columns"][1]["settings"],
+        "{found}"
+    );
     assert_eq!(what_if("40s --set io_timeout=5")["advice"]["io_timeout"], 10);
 }
 
@@ -160,8 +164,8 @@ fn only_measured_latency_lowers_a_timeout() {
 
 #[test]
 fn what_if_begins_with_hosts_that_never_joined() {
-    let text = text_of("what-if ROOT/tests/data/slow-storage.toml --set io_timeout=10 --set io_timeout=5 --seeds 5");
-    assert!(text.starts_with("With io_timeout=5, a host failed to join 10 times in 5 runs. io_timeout=10 "), "{text}");
+    let text = text_of("what-if ROOT/tests/data/slow-storage.toml --set io_timeout=10 --set io_timeout=5 --seeds 8");
+    assert!(text.starts_with("With io_timeout=5, a host failed to join 16 times in 8 runs. io_timeout=10 "), "{text}");
     assert!(text.contains("^ hosts cannot join") && text.contains("Do not lower the io_timeout"), "{text}");
 }
 

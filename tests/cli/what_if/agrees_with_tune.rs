@@ -40,14 +40,15 @@ fn an_incident_says_which_setting_would_have_saved_its_machines() {
     leaselab_in(&folder, &format!("scenario import {} -o i.toml", files.join(" ")));
     let answer = |sets: &str| what_if(&folder, &format!("i.toml --seeds 0..20 {sets}"))["answer"].clone();
     // The outage lasted up to 143 s, and the last renewal may be two io_timeouts older. That is more than 8 times 20 s.
-    assert_eq!(answer("--set io_timeout=15"), "None of these settings would have saved the VMs");
+    assert!(answer("--set io_timeout=15").to_string().contains("none of these settings is sure to save the VMs"));
     assert_eq!(
         answer("--set io_timeout=10 --set io_timeout=30 --set io_timeout=20 --set io_timeout=25"),
-        "io_timeout=25 would have saved the VMs"
+        "io_timeout=30 and io_timeout=25 each would have saved the VMs"
     );
     assert_eq!(
         answer("--set io_timeout=25,no_path_retry=queue --set io_timeout=30"),
-        "io_timeout=30 would have saved the VMs; io_timeout=25,no_path_retry=queue can reset hosts"
+        "io_timeout=30 would have saved the VMs; with io_timeout=25,no_path_retry=queue, I/O waits so long that a long \
+         outage can reset hosts"
     );
 
     let lucky = stdout(&leaselab_in(&folder, "what-if i.toml --seeds 0..5 --set io_timeout=20 --set io_timeout=25"));

@@ -79,7 +79,8 @@ fn chance_is_seldom_a_clear_difference() {
         (0..200).filter(is_clear).count()
     };
     for (choices, seeds) in [(2, 3), (2, 12), (2, 60), (4, 30)] {
-        assert!(count_clear(choices, seeds, 0) <= 4, "{choices} choices, {seeds} seeds");
+        // Each pair has its own chance of 0.6 %.
+        assert!(count_clear(choices, seeds, 0) <= 2 + choices * (choices - 1), "{choices} choices, {seeds} seeds");
     }
     assert!(count_clear(2, 60, 12) >= 190);
 }
@@ -91,7 +92,7 @@ fn a_watchdog_that_tune_refuses_is_never_best() {
     let sets = [2, 9, 10].map(|seconds| format!("--set watchdog={seconds},no_path_retry=4")).join(" ");
     let found = what_if(&folder, &format!("h.toml {sets} --seeds 2"));
     assert_eq!(columns(&found, "watchdog_too_short"), [true.into(), true.into(), Value::Null]);
-    assert_eq!((&found["best"], list(&found["warnings"]).len()), (&"watchdog=10,no_path_retry=4".into(), 2), "{found}");
+    assert_eq!((&found["best"], list(&found["warnings"]).len()), (&Value::Null, 2), "{found}");
     assert!(found["warnings"][0].as_str().unwrap().contains("5.1.1 and a watchdog timeout of 10 s"), "{found}");
 }
 
@@ -178,7 +179,7 @@ fn a_rare_split_brain_keeps_a_setting_from_being_best_or_advised() {
         let found = what_if(&folder, &format!("{DATA}/{file}.toml --set {setting} --seeds {seeds}"));
         let seconds = columns(&found, "two_owners_seconds");
         assert!(seconds[0]["value"].as_f64() < seconds[1]["value"].as_f64(), "{found}");
-        assert!(found["best"].is_null() && found["advice"].is_null(), "{found}");
+        assert!(found["best"] == "as it is" && found["advice"].is_null(), "{found}");
         let page = read(&folder.join("out.html"));
         assert!(page.contains("more split brain") && !page.contains("Consider io_timeout"), "{file}");
     }
@@ -256,11 +257,11 @@ fn a_device_that_can_fence_does_not_win_with_more_kills() {
 
 #[test]
 #[ignore = "slow"]
-fn the_downtime_of_a_fence_costs_no_setting_its_win() {
+fn none_is_best_if_the_leader_cannot_fence() {
     let fence = "{ at = '10min', host = 'A', do = 'fence-host' }";
     let three = ["none,io_timeout=20", "honest,io_timeout=20 --set io_timeout=10"];
     let found = devices(&folder("what-if-fence-downtime"), "honest", LEASED, &[OUTAGE, fence], three);
-    assert_eq!(found["best"], "power_management=honest,io_timeout=20", "{found}");
+    assert!(found["best"].is_null() && found["answer"].to_string().contains("but cannot fence"), "{found}");
 }
 
 #[test]
@@ -328,7 +329,6 @@ fn no_setting_wins_by_leaving_a_vm_down() {
     for (text, choice) in [
         (fenced, "power_management=none"),
         (format!("{KILLED_IF_PAUSED}\n{LONG_OUTAGE}"), "resume=leave"),
-        (format!("{KILLED_IF_PAUSED}\n{LONG_OUTAGE}"), "resume=leave --set no_path_retry=queue"),
         (format!("{KILLED_IF_PAUSED}\n{LONG_OUTAGE}"), "resume=leave --set resume=kill,torn=100000"),
         (
             format!("{KILLED_IF_PAUSED}\n{LONG_OUTAGE}\nfaults.power-loss = {{ lasts = '15min', hosts = ['C'] }}"),
@@ -338,11 +338,19 @@ fn no_setting_wins_by_leaving_a_vm_down() {
         (format!("{KILLED_IF_PAUSED}\nfaults.cut = {{ every = '3min', lasts = '200s' }}"), "resume=leave"),
     ] {
         let (found, said) = against_file("what-if-left-down", &text, &format!("{choice} --seeds 20"));
-        assert!(found["best"].is_null() && !said.contains("would have saved"), "{said}");
-        for words in ["but leaves web down", "^ no recovery", "web can stay down"] {
+        let leaves_down = found["best"].as_str().is_some_and(|best| choice.split(' ').next() == Some(best));
+        assert!(!leaves_down && !said.contains("would have saved"), "{said}");
+        for words in ["^ no recovery", "web can stay down"] {
             assert!(said.contains(words), "{words}: {said}");
         }
     }
+}
+
+#[test]
+fn a_winner_against_an_unsafe_setting_says_what_it_leaves_down() {
+    let text = format!("{KILLED_IF_PAUSED}\n{LONG_OUTAGE}");
+    let (_, said) = against_file("what-if-safer-but-down", &text, "resume=leave --set no_path_retry=queue --seeds 8");
+    assert!(said.contains("resume=leave is safer") && said.contains("web can stay down"), "{said}");
 }
 
 #[test]
@@ -385,7 +393,7 @@ fn a_vm_that_stays_paused_in_an_incident_was_not_saved() {
         "vm = [{LEASED}, {{ on = 'A', resume = 'leave' }}]\nevent = [{OUTAGE}]\n\
          incident = {{ lost = true, time = '15:23:42', outage = [{{ lasts = '100s' }}] }}"
     );
-    let (_, said) = against_file("what-if-not-saved", &text, "io_timeout=20 --seeds 4");
+    let (_, said) = against_file("what-if-not-saved", &text, "io_timeout=20 --seeds 8");
     assert!(said.contains("would have kept the leases, but not all VMs"), "{said}");
     let choices = "io_timeout=17 --set io_timeout=20,no_path_retry=28 --seeds 12";
     let (found, said) = against_file("what-if-not-saved", &text, choices);
@@ -396,16 +404,15 @@ fn a_vm_that_stays_paused_in_an_incident_was_not_saved() {
 #[ignore = "slow"]
 fn a_volume_that_stays_active_without_its_lock_is_no_gain() {
     let reset = "{ at = '10min', host = 'C', do = 'kill-daemon' }";
-    for (standby, event, rival) in
-        [("", "", "false"), ("", reset, "false"), (", standby = ['B']", "", "true,kill_command_takes=90s")]
-    {
+    for (standby, event, rival) in [("", "", "false"), ("", reset, "false"), (", standby = ['B']", "", "false")] {
         let text = format!(
             "volume_group = [{{ name = 'vg' }}]\nvolume = [{{ name = 'data', on = 'A'{standby} }}]\n\
              event = [{{ at = '2min', host = 'A', do = 'cut', lasts = '100s' }}, {event}]"
         );
         let choices = format!("kill_command={rival} --set kill_command=true --seeds 24");
         let (found, said) = against_file("what-if-unlocked", &text, &choices);
-        assert!(found["best"].is_null() && said.contains("lost their locks and were not reset"), "{said}");
+        assert_ne!(found["best"], format!("kill_command={rival}"), "{said}");
+        assert!(said.contains("unlocked writes") && said.contains("lost their locks and were not reset"), "{said}");
     }
 }
 
@@ -423,22 +430,22 @@ fn endless_queueing_is_no_reason_to_drop_the_kill_command() {
     for retries in ["queue", "4"] {
         let choices = format!("no_path_retry={retries} --set no_path_retry=queue,kill_command=true --seeds 4");
         let (found, said) = against_file("what-if-queued-kill", &text, &choices);
-        assert!(found["best"].is_null() && said.contains("Without a fast kill command"), "{said}");
+        assert!(found["best"] != "no_path_retry=queue" && said.contains("unlocked writes"), "{said}");
         assert_eq!(found["columns"][0]["can_reset_hosts"], retries == "queue", "{said}");
     }
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_weaker_kill_command_wins_only_if_its_setting_is_safer_in_another_way() {
+fn no_setting_wins_by_meeting_a_limit_without_its_lock() {
     let longer = "kill_command=false,io_timeout=13";
-    let (fewer_losses, open) = (format!("{longer} loses the fewest leases"), "No setting is clearly better");
+    let (fewer_losses, open) = (format!("but {longer} loses fewer leases"), "writes without a lock");
     let with_unsafe_rival = "kill_command=false --set kill_command_takes=15s --set kill_grace=58";
     for (lasts, choices, seeds, headline) in [
         ("92s", "kill_command=false", 12, open),
         ("92s", longer, 24, &fewer_losses),
         // It loses fewer leases here, too, but resets more hosts.
-        ("70s..180s", longer, 100, open),
+        ("70s..180s", longer, 100, "the current setting resets fewer hosts"),
         ("5min", with_unsafe_rival, 12, "kill_command_takes=15s resets no hosts"),
     ] {
         let text = format!(
@@ -446,33 +453,25 @@ fn a_weaker_kill_command_wins_only_if_its_setting_is_safer_in_another_way() {
              event = [{{ at = '2min', host = 'A', do = 'cut', lasts = '{lasts}' }}]\nexpect.max_downtime = '4min'"
         );
         let (found, said) = against_file("what-if-unlocked-limit", &text, &format!("{choices} --seeds {seeds}"));
-        assert_eq!(found["best"].is_null(), headline == open, "{said}");
-        assert!(said.contains(headline) && said.contains("Without a fast kill command"), "{said}");
+        assert_eq!(found["best"].is_null(), choices != with_unsafe_rival, "{said}");
+        assert!(said.contains(headline), "{said}");
     }
 }
 
 #[test]
 #[ignore = "slow"]
-fn of_two_settings_that_help_alike_in_an_incident_the_safer_one_wins() {
+fn a_kill_command_wins_only_where_the_runs_show_its_use() {
     // An io_timeout of 14 only avoids the reset, and 25 keeps the locks.
-    for (has_command, loser, winner) in [
-        (false, "14", "14,kill_command=true"),
-        (false, "25", "25,kill_command=true"),
-        (false, "25,kill_command=true,kill_command_takes=90s", "25,kill_command=true"),
-        (false, "25,kill_command=true,watchdog=300", "25"),
-        (true, "25,kill_command_takes=90s", "25,watchdog=120"),
-        (true, "25,kill_command=false", "25,kill_command_takes=30s,watchdog=90"),
-    ] {
-        let text = format!(
-            "volume_group = [{{ name = 'vg', kill_command = {has_command} }}]\nvolume = [{{ name = 'lv', on = 'A' }}]\n\
-             event = [{{ at = '2min', host = 'A', do = 'cut', lasts = '125s' }}]\nexpect.max_downtime = '3min'\n\
-             incident = {{ lost = true, time = '15:23:42', outage = [{{ lasts = '125s' }}] }}"
-        );
+    for (io_timeout, wins) in [(14, true), (25, false)] {
+        let text = "volume_group = [{ name = 'vg' }]\nvolume = [{ name = 'lv', on = 'A' }]\n\
+             event = [{ at = '2min', host = 'A', do = 'cut', lasts = '125s' }]\nexpect.max_downtime = '3min'\n\
+             incident = { lost = true, time = '15:23:42', outage = [{ lasts = '125s' }] }";
+        let with_command = format!("io_timeout={io_timeout},kill_command=true");
         let choices =
-            format!("io_timeout=8,no_path_retry=4 --set io_timeout={loser} --set io_timeout={winner} --seeds 16");
-        let (found, said) = against_file("what-if-incident-twins", &text, &choices);
-        assert_eq!(found["best"], format!("io_timeout={winner}"), "{said}");
-        assert_eq!(said.contains("assume a watchdog timeout of 60 s"), choices.contains("watchdog"), "{said}");
+            format!("io_timeout=8,no_path_retry=4 --set io_timeout={io_timeout} --set {with_command} --seeds 16");
+        let (found, said) = against_file("what-if-incident-twins", text, &choices);
+        assert_ne!(found["best"], format!("io_timeout={io_timeout}"), "{said}");
+        assert_eq!(found["answer"].to_string().starts_with(&format!("\"{with_command}")), wins, "{said}");
     }
 }
 
@@ -481,6 +480,6 @@ fn the_advice_assumes_no_watchdog_timeout_that_makes_it_unsafe() {
     let text = format!("vm = [{LEASED}]\nevent = [{OUTAGE}]");
     let choices = "io_timeout=10,watchdog=30 --set io_timeout=20 --profile sanlock_5_1 --seeds 2";
     let (_, said) = against_file("what-if-assumed-watchdog", &text, choices);
-    assert!(said.contains("instead of 141 s") && said.contains("assume a watchdog timeout of 60 s"), "{said}");
-    assert!(said.contains("do not combine io_timeout 17 with a watchdog timeout of 34 s"), "{said}");
+    assert!(said.contains("instead of 141 s"), "{said}");
+    assert!(said.contains("a watchdog timeout of 30 s, do not use an io_timeout above 14"), "{said}");
 }

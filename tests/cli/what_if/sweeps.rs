@@ -152,9 +152,9 @@ fn what_is_unsafe_in_a_sweep_is_never_best_or_advised() {
     let folder = desk("hazards", "controller-failover");
     run(&folder, "scenario new host-dies --product ovirt --storage nfs --hosts 2 -o nfs.toml", 0);
     for (options, words) in [
-        ("my.toml --set io_timeout=5 --outage 10s", "io_timeout=5 can reset hosts"),
+        ("my.toml --set io_timeout=5 --outage 10s", "with io_timeout=5, I/O waits so long"),
         ("nfs.toml --set retrans=60", "with retrans=60, the write of a killed VM can wait"),
-        ("nfs.toml --set io=native,retrans=60", "retrans=60 can reset hosts"),
+        ("nfs.toml --set io=native,retrans=60", "retrans=60, I/O waits so long"),
         ("my.toml --set kill_grace=55", "before sanlock sends SIGKILL"),
         ("my.toml --set io_timeout=40 --outage 200s --profile sanlock_5_1", "after each join"),
     ] {

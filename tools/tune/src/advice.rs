@@ -195,6 +195,11 @@ impl Advice {
     }
 }
 
+/// Returns the shortest io_timeout that [`survives`] an outage of so many seconds.
+pub fn surviving_io_timeout(seconds: u64) -> u64 {
+    (seconds + 2).div_ceil(6)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

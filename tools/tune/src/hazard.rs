@@ -1,90 +1,168 @@
-//! A *hazard* is harm that the timeouts of a scenario allow in another failure than its own. No run need show it.
+//! A *hazard* is harm that the settings of a scenario allow in another failure than its own. No run need show it.
 
-use crate::scripted::setting;
+use crate::formulas::Setting;
 use crate::wait::longest;
 use explain::weak_points::newcomer_needs_no_fault;
 use inputs::boot::USUAL_WATCHDOG;
-use scenarios::{Mount, ProfileName, Scenario, StorageKind};
+use scenarios::timeouts::{LockspaceTimeouts, timeouts};
+use scenarios::{Mount, ProfileName, Scenario, Settings, StorageKind};
 
-/// What is wrong with some timeouts.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+/// The weak point by which a host that has just joined waits too briefly for an owner.
+const NEWCOMER: &str = "owner_io_timeout";
+
+/// The worst comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 #[non_exhaustive]
-pub enum Hazard {
+pub enum Kind {
     /// The io_timeout is too long for sanlock 5.1.1.
     Newcomer,
+    /// The same, after the upgrade that sanlock 3.8.5 needs for any watchdog timeout but the usual one.
+    NewcomerAfterUpgrade,
+    /// I/O waits too long, and outlives its VM.
+    LateWrite,
     /// wdmd has too little margin.
     ShortWatchdog,
     /// I/O keeps a VM or a kill command from ending before the watchdog fires.
     LongWait,
-    /// I/O waits as long, but outlives its VM.
-    LateWrite,
     /// SIGKILL comes only after the watchdog has fired.
     LongGrace,
+    /// lvmlockd has `--adopt 1`, although its release then hangs, or a group with `persist` becomes unusable.
+    AdoptionFails,
+}
+
+/// One hazard, with the numbers for its sentence.
+#[derive(Clone, Copy, PartialEq, Debug)]
+#[non_exhaustive]
+pub struct Hazard {
+    /// What can happen.
+    pub kind: Kind,
+    /// The timeouts with which it arises.
+    pub timeouts: Setting,
+    /// Whether I/O waits for ever, so that no timeout is long enough.
+    is_endless: bool,
+}
+
+/// Returns one hazard of each kind that the scenario has, the worst first. A world has none, because its times are not
+/// those of a real cluster.
+pub fn hazards(scenario: &Scenario, profile: ProfileName) -> Vec<Hazard> {
+    let lockspaces = timeouts(scenario).into_iter().filter(|_| scenario.check.is_none());
+    let mut all = lockspaces.flat_map(|it| of_lockspace(scenario, profile, it)).collect::<Vec<_>>();
+    all.sort_by_key(|it| (it.kind, it.is_endless));
+    all.dedup_by_key(|it| it.kind);
+    all
+}
+
+/// Returns the hazards that speak against a change of the `file`: those that it adds, and those that it leaves although
+/// they depend on one of the `chosen` keys.
+pub fn against(changed: &Scenario, file: &Scenario, profile: ProfileName, chosen: &Settings) -> Vec<Hazard> {
+    let (mut all, known) = (hazards(changed, profile), hazards(file, profile));
+    all.retain(|it| !has(&known, it.kind) || it.keys().iter().any(|key| chosen.value(key).is_some()));
+    all
+}
+
+/// Whether one of them is of this kind.
+pub fn has(hazards: &[Hazard], kind: Kind) -> bool {
+    hazards.iter().any(|it| it.kind == kind)
+}
+
+/// Each rule takes the ends of the ranges that are worst for it.
+fn of_lockspace(scenario: &Scenario, profile: ProfileName, own: LockspaceTimeouts) -> Vec<Hazard> {
+    let (plan, group) = (&scenario.lockspaces[own.lockspace], scenario.lvm.groups.get(own.lockspace));
+    let quickest = Setting { io_timeout: own.io_timeout.low as f64, watchdog: own.watchdog.low as f64 };
+    let mut all = Vec::new();
+    let mut add = |kind, timeouts, is_endless| all.push(Hazard { kind, timeouts, is_endless });
+
+    // lvmlockd does not wait for an owner.
+    let waits_for_owner = group.is_none() && plan.format.has_timeout() && scenario.hosts.len() > 1;
+    let is_fixed = scenario.behaviours.with.iter().any(|name| name == NEWCOMER);
+    for host in &scenario.hosts {
+        let watchdog = host.watchdog.map_or(USUAL_WATCHDOG.into(), |range| range.low);
+        let setting = Setting { io_timeout: own.io_timeout.high as f64, watchdog: watchdog as f64 };
+        if waits_for_owner && !is_fixed && newcomer_needs_no_fault(own.io_timeout.high, watchdog) {
+            match scenarios::profile_of_host(host, profile) {
+                ProfileName::Sanlock51 => add(Kind::Newcomer, setting, false),
+                ProfileName::Sanlock385 if watchdog != u64::from(USUAL_WATCHDOG) => {
+                    add(Kind::NewcomerAfterUpgrade, setting, false);
+                }
+                _ => {}
+            }
+        }
+        if host.use_watchdog && setting.kills_late(host.kill_grace) {
+            add(Kind::LongGrace, setting, false);
+        }
+    }
+    if crate::advice::watchdog_warning(quickest.watchdog).is_some() {
+        add(Kind::ShortWatchdog, quickest, false);
+    }
+    if group.is_some_and(|it| it.adopt && (it.persist || scenario.lvm.release.hangs_in_adoption())) {
+        add(Kind::AdoptionFails, quickest, false);
+    }
+
+    // The further storages of an incident only end its VMs at their logged times.
+    let of_vms = scenario.vms.iter().map(|vm| vm.storage).filter(|_| scenario.incident.is_none());
+    let must_end_in_time = group.map_or(!scenario.vms.is_empty(), |group| group.has_watchdog);
+    for index in of_vms.chain([plan.storage]).map(usize::from).filter(|_| must_end_in_time) {
+        let storage = &scenario.storages[index];
+        let is_endless = storage.kind == StorageKind::Hard;
+        if is_endless || longest(storage.gives_up) > quickest.longest_queue() {
+            let outlives = scenario.mount(index).is_some_and(Mount::lets_writes_outlive);
+            add(if outlives { Kind::LateWrite } else { Kind::LongWait }, quickest, is_endless);
+        }
+    }
+    all
 }
 
 impl Hazard {
-    /// Returns the hazards of a scenario, the worst first.
-    pub fn all_of(scenario: &Scenario, profile: ProfileName) -> Vec<Hazard> {
-        let setting = setting(scenario);
-        // Without a kill command, or without a watchdog, the wait does not decide about the reset of a host with volumes.
-        let must_end_in_time = !scenario.vms.is_empty()
-            || scenario.lvm.groups.iter().any(|group| group.kill_command.is_some() && group.has_watchdog);
-        // The further storages of an incident without LVM only end its VMs at their logged times.
-        let has_stand_ins = scenario.incident.is_some() && scenario.lvm.groups.is_empty();
-        let waits_long = |outlives: bool| {
-            let mut real = scenario.storages.iter().enumerate().take(if has_stand_ins { 1 } else { usize::MAX });
-            must_end_in_time
-                && real.any(|(index, storage)| {
-                    (storage.kind == StorageKind::Hard || longest(storage.gives_up) > setting.longest_queue())
-                        && scenario.mount(index).is_some_and(Mount::lets_writes_outlive) == outlives
-                })
-        };
-        let kills_late =
-            scenario.hosts.iter().any(|host| host.watchdog.is_some() && setting.kills_late(host.kill_grace));
-        let all = [
-            (Hazard::Newcomer, is_open_to_newcomers(scenario, profile, setting.io_timeout as u32)),
-            (Hazard::LateWrite, waits_long(true)),
-            (Hazard::ShortWatchdog, crate::advice::watchdog_warning(setting.watchdog).is_some()),
-            (Hazard::LongWait, waits_long(false)),
-            (Hazard::LongGrace, kills_late),
-        ];
-        all.into_iter().filter(|(_, applies)| *applies).map(|(hazard, _)| hazard).collect()
+    /// Returns the settings that decide about it.
+    fn keys(&self) -> &'static [&'static str] {
+        const OF_WAIT: [&str; 6] = ["io_timeout", "watchdog", "no_path_retry", "fails_after", "timeo", "retrans"];
+        match self.kind {
+            Kind::Newcomer | Kind::NewcomerAfterUpgrade => &["io_timeout", "watchdog"],
+            Kind::ShortWatchdog => &["watchdog"],
+            Kind::LongWait | Kind::LateWrite if self.is_endless => &OF_WAIT[2..],
+            Kind::LongWait | Kind::LateWrite => &OF_WAIT,
+            Kind::LongGrace => &["kill_grace", "watchdog"],
+            Kind::AdoptionFails => &["adopt"],
+        }
     }
 
+    /// Returns the warning about a file that has it.
+    pub fn warning(&self) -> String {
+        let (Setting { io_timeout, watchdog }, words) = (self.timeouts, self.kind.words());
+        match self.kind {
+            Kind::Newcomer | Kind::NewcomerAfterUpgrade => format!(
+                "Warning: io_timeout {io_timeout} is not safe with sanlock 5.1.1 and a watchdog timeout of {watchdog} s. A \
+                 host that has just joined can take the lease of a healthy host, and both keep it. Keep the io_timeout \
+                 below half of the watchdog timeout. More: leaselab explain {NEWCOMER}"
+            ),
+            Kind::LongWait | Kind::LateWrite => {
+                format!("Warning: {words}. I/O should fail within {:.0} s.", self.timeouts.longest_queue().floor())
+            }
+            Kind::ShortWatchdog => format!("Warning: with a timeout of {watchdog} s, {words}."),
+            Kind::LongGrace | Kind::AdoptionFails => format!("Warning: {words}."),
+        }
+    }
+}
+
+impl Kind {
     /// Says what can happen, as a clause.
     pub fn words(self) -> &'static str {
         match self {
-            Hazard::Newcomer => "a host that joins can take the lease of a healthy host",
-            Hazard::ShortWatchdog => "the watchdog can reset a healthy host",
-            Hazard::LongWait => "I/O waits so long that a long outage can reset hosts",
-            Hazard::LateWrite => "the write of a killed VM can wait until another host runs that VM",
-            Hazard::LongGrace => "the watchdog can reset a host before sanlock sends SIGKILL at the end of kill_grace",
+            Kind::Newcomer => "a host that joins can take the lease of a healthy host",
+            Kind::NewcomerAfterUpgrade => {
+                "this needs a newer sanlock, and with 5.1.1 a host that joins can take the lease of a healthy host"
+            }
+            Kind::ShortWatchdog => "the watchdog can reset a healthy host",
+            Kind::LongWait => "I/O waits so long that a long outage can reset hosts",
+            Kind::LateWrite => "the write of a killed VM can wait until another host runs that VM",
+            Kind::LongGrace => "the watchdog can reset a host before sanlock sends SIGKILL at the end of kill_grace",
+            Kind::AdoptionFails => "adoption fails after a crash of lvmlockd",
         }
     }
 }
 
 /// Whether a host that has just joined waits too briefly for an owner in an outage. lvmlockd does not wait at all.
 pub fn has_hasty_newcomers(scenario: &Scenario, profile: ProfileName) -> bool {
-    watchdog_of_newcomers(scenario, profile).is_some()
-}
-
-/// Whether it does so even for a healthy owner with this io_timeout.
-pub fn is_open_to_newcomers(scenario: &Scenario, profile: ProfileName, io_timeout: u32) -> bool {
-    watchdog_of_newcomers(scenario, profile)
-        .is_some_and(|watchdog| newcomer_needs_no_fault(io_timeout.into(), watchdog))
-}
-
-/// Whether it would once all hosts run 5.1.1. sanlock 3.8.5 needs an upgrade for any watchdog timeout but the usual one.
-pub fn is_open_after_upgrade(scenario: &Scenario) -> bool {
-    let mut upgraded = scenario.clone();
-    upgraded.hosts.iter_mut().for_each(|host| host.profile = Some(ProfileName::Sanlock51));
-    is_open_to_newcomers(&upgraded, ProfileName::Sanlock51, setting(scenario).io_timeout as u32)
-}
-
-/// Returns the shortest watchdog timeout of such a host, in seconds.
-fn watchdog_of_newcomers(scenario: &Scenario, profile: ProfileName) -> Option<u64> {
-    let hasty =
-        scenario.hosts.iter().filter(|host| scenarios::profile_of_host(host, profile) == ProfileName::Sanlock51);
-    let shortest = hasty.map(|host| host.watchdog.map_or(USUAL_WATCHDOG.into(), |range| range.low)).min();
-    shortest.filter(|_| scenario.lockspaces.len() > scenario.lvm.groups.len())
+    scenario.hosts.iter().any(|host| scenarios::profile_of_host(host, profile) == ProfileName::Sanlock51)
+        && scenario.lockspaces.len() > scenario.lvm.groups.len()
 }

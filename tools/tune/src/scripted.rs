@@ -8,6 +8,7 @@ use crate::formulas::Setting;
 use crate::wait::{Knob, Wait, fitting_mount};
 use model::lvm::LvmVerb;
 use scenarios::moments::{is_outage, length_of_cut};
+use scenarios::timeouts::{io_timeouts, watchdogs};
 use scenarios::{Command, LvmOrder, Range, Scenario, ScriptedEvent, Settings, StorageKind};
 
 /// One second, in the microseconds of a scenario.
@@ -23,22 +24,25 @@ pub fn has_outage(scenario: &Scenario) -> bool {
     cuts(scenario).next().is_some()
 }
 
-/// Returns the longest io_timeout of the hosts, in seconds.
-pub fn io_timeout(scenario: &Scenario) -> u32 {
-    scenario.hosts.iter().map(|host| host.io_timeout.high as u32).max().unwrap_or(0)
+/// Returns the longest timeouts that are in effect. They decide about the time of a failover.
+pub fn slowest(scenario: &Scenario) -> Setting {
+    Setting { io_timeout: io_timeouts(scenario).high as f64, watchdog: watchdogs(scenario).high as f64 }
 }
 
-/// Returns the longest timeouts of the hosts.
-pub fn setting(scenario: &Scenario) -> Setting {
-    let usual = Setting::new(f64::from(io_timeout(scenario)));
-    let watchdog = scenario.hosts.iter().filter_map(|host| Some(host.watchdog?.high)).max();
-    Setting { watchdog: watchdog.map_or(usual.watchdog, |seconds| seconds as f64), ..usual }
+/// Returns the shortest timeouts that are in effect. They decide about the loss of leases, and about resets.
+pub fn quickest(scenario: &Scenario) -> Setting {
+    Setting { io_timeout: io_timeouts(scenario).low as f64, watchdog: watchdogs(scenario).low as f64 }
+}
+
+/// Returns the io_timeout of [`slowest`].
+pub fn longest_io_timeout(scenario: &Scenario) -> u32 {
+    io_timeouts(scenario).high as u32
 }
 
 /// Returns the waits that `tune` recommends with the timeouts of a scenario. Leaves out a storage that waits for ever.
 /// `None`: the scenario has them already, or nothing writes.
 pub fn other_wait(scenario: &Scenario) -> Option<Settings> {
-    let (setting, has_writers) = (setting(scenario), !scenario.vms.is_empty() || !scenario.lvm.is_empty());
+    let (setting, has_writers) = (quickest(scenario), !scenario.vms.is_empty() || !scenario.lvm.is_empty());
     let waits = [
         (StorageKind::Multipath, Wait::of_multipath(&setting)),
         (StorageKind::Nfs, Wait::Nfs(fitting_mount(&setting))),
@@ -80,7 +84,7 @@ fn lengthen(scenario: &mut Scenario, micros: u64) {
 
 /// Returns the time of a join and a takeover.
 pub fn recovery_micros(scenario: &Scenario) -> u64 {
-    let setting = setting(scenario);
+    let setting = slowest(scenario);
     (12.0 * setting.io_timeout + setting.watchdog) as u64 * SECOND
 }
 

@@ -3,10 +3,13 @@
 use super::search::{SearchOptions, Subject};
 use super::spaces::{AnySpace, with_space};
 use model::checker::allowance::{Allowance, Need};
+use model::checker::plan::Plan;
 use model::checker::search::Path;
 use model::checker::timed::Timed;
 use model::checker::{Finding, FollowError, Searched as Whole, Space};
 use reports::story::Story;
+use reports::weak_points;
+use scenarios::acceptance::with_fixes;
 use scenarios::{Case, Followed, Trace, follow_to};
 use std::collections::BTreeSet;
 
@@ -19,13 +22,21 @@ pub struct Counterexample {
     pub form: PathForm,
     /// What its steps need beyond the allowance of the search.
     pub(super) needs: BTreeSet<Need>,
+    /// See [`fixes_of_libvirt`].
+    pub closed_by: Vec<&'static str>,
 }
 
 impl Counterexample {
     /// For a violation that the simulator has found.
     pub(super) fn of_run(trace: Trace) -> Counterexample {
         let steps = trace.actions as usize;
-        Counterexample { steps, shortest: false, form: PathForm::Trace(Box::new(trace)), needs: BTreeSet::new() }
+        Counterexample {
+            steps,
+            shortest: false,
+            form: PathForm::Trace(Box::new(trace)),
+            needs: BTreeSet::new(),
+            closed_by: Vec::new(),
+        }
     }
 }
 
@@ -56,7 +67,7 @@ pub(super) fn counterexample<S: Whole>(space: &S, path: &Path<S>, case: &Case<'_
             PathForm::Words { steps, end, why }
         }
     };
-    Counterexample { steps, shortest, form, needs: BTreeSet::new() }
+    Counterexample { steps, shortest, form, needs: BTreeSet::new(), closed_by: Vec::new() }
 }
 
 /// Repeats a path of a world with long ticks in the same world with its true timeouts. `None`: there is no such world, or
@@ -86,6 +97,32 @@ pub(super) fn in_seconds(
     // The ticks have rounded the allowance up, and the path may need that.
     let found = options.confinement().and_then(|allowance| within(Some(allowance))).or_else(|| within(None))?;
     Some(Counterexample { steps: path.actions.len(), ..found })
+}
+
+/// Returns the fixes of libvirt without which a path is impossible. A trace cannot show that, because libvirt decides
+/// which actions are chosen.
+pub(super) fn fixes_of_libvirt(space: &Timed, path: &Path<Timed>, subject: &Subject<'_>) -> Vec<&'static str> {
+    let (Plan::Machines(_), Some(start)) = (subject.plan.plan, space.initial().iter().position(|it| *it == path.start))
+    else {
+        return Vec::new();
+    };
+    let finding = path.end(space).and_then(|end| space.finding(&end));
+    let is_open = |fixes: &[&'static str]| {
+        let scenario = &with_fixes(subject.scenario, fixes);
+        with_space(&Subject { scenario, ..*subject }, None, |fixed, _| {
+            let AnySpace::Timed(fixed) = fixed else { return true };
+            let mut actions = path.actions.iter();
+            let end = actions.try_fold(fixed.initial()[start], |state, action| {
+                let mut possible = Vec::new();
+                fixed.actions(&state, &mut possible);
+                possible.contains(action).then(|| fixed.next(&state, *action))?
+            });
+            end.and_then(|end| fixed.finding(&end)) == finding
+        })
+        .unwrap_or(true)
+    };
+    let of_libvirt = weak_points::all().filter(|point| point.program() == "libvirt").map(|point| point.behaviour);
+    of_libvirt.filter(|fix| !is_open(&[fix]) && is_open(&[])).collect()
 }
 
 pub(super) fn needs<S: Space>(space: &S, path: &Path<S>, allowance: &Allowance) -> BTreeSet<Need> {

@@ -257,7 +257,11 @@ pub fn search(
             search_space(space, by(stateright::run_ballots), subject, case, search_options, supervisor)
         }
         AnySpace::Timed(space) => {
-            let methods = Methods { in_seconds: counterexample::in_seconds, ..by(stateright::run_timed) };
+            let methods = Methods {
+                in_seconds: counterexample::in_seconds,
+                closed_by: counterexample::fixes_of_libvirt,
+                ..by(stateright::run_timed)
+            };
             search_space(space, methods, subject, case, search_options, supervisor)
         }
         AnySpace::Contender(space) => {
@@ -288,10 +292,11 @@ type InSeconds<S> = fn(&S, &Path<S>, &Subject<'_>, &SearchOptions) -> Option<Cou
 struct Methods<S: Space> {
     under_stateright: UnderStateright<S>,
     in_seconds: InSeconds<S>,
+    closed_by: fn(&S, &Path<S>, &Subject<'_>) -> Vec<&'static str>,
 }
 
 fn by<S: Space>(under_stateright: UnderStateright<S>) -> Methods<S> {
-    Methods { under_stateright, in_seconds: |_, _, _, _| None }
+    Methods { under_stateright, in_seconds: |_, _, _, _| None, closed_by: |_, _, _| Vec::new() }
 }
 
 /// How the states of a space were visited, and what was found.
@@ -375,7 +380,7 @@ fn visit<S: Whole>(
 /// violation, counts the stuck states if the user has asked for that.
 fn search_space<S: Whole>(
     space: Arc<S>,
-    Methods { under_stateright, in_seconds }: Methods<S>,
+    Methods { under_stateright, in_seconds, closed_by }: Methods<S>,
     subject: &Subject<'_>,
     case: &Case<'_>,
     search_options: &SearchOptions,
@@ -403,14 +408,15 @@ fn search_space<S: Whole>(
 
     // Follow the path to the violation in the simulator.
     let found = first_path(&*space, outcome).map(|path| {
-        in_seconds(&space, &path, subject, search_options).unwrap_or_else(|| {
+        let found = in_seconds(&space, &path, subject, search_options).unwrap_or_else(|| {
             let allowance = search_options.allowance.filter(|_| outcome.broken.is_none());
             let needs = allowance.map(|allowance| counterexample::needs(&*space, &path, &subject.scaled(allowance)));
             Counterexample {
                 needs: needs.unwrap_or_default(),
                 ..counterexample(&*space, &path, case, visited.is_shortest)
             }
-        })
+        });
+        Counterexample { closed_by: closed_by(&space, &path, subject), ..found }
     });
     // The scenario says whether the simulator can follow the path to its expected violation.
     let must_be_followed = expects_violation && plan.followed && mutant.is_none();

@@ -51,8 +51,10 @@ impl Proposals<'_> {
             scenario.hosts.iter_mut().for_each(|host| (host.use_watchdog, host.join_watchdog) = (true, true));
             scenario.lvm.groups.iter_mut().for_each(|group| group.has_watchdog = true);
             let cause = "sanlock runs without a watchdog, so nothing stops a host whose leases expire.";
-            let order = "Use the watchdog on all hosts, so that it resets such a host in time.";
-            self.add_made(scenario, self.head.profile, Setter::new(Key::UseWatchdog, String::new(), cause, order));
+            let order = "Give each host a watchdog device, run wdmd (sanlock's watchdog daemon), and start sanlock with \
+                         `-w 1`, not `-w 0`. Change that with a reboot of the host.";
+            let setter = Setter::new(Key::UseWatchdog, String::new(), cause, order);
+            self.add_made(scenario, self.head.profile, Setter { title: "Run sanlock with a watchdog", ..setter });
         }
         if self.any_host(|host| host.device != Device::Exact) {
             let mut scenario = self.scenario.clone();
@@ -69,7 +71,15 @@ impl Proposals<'_> {
         let mut changed = Changed::to(scenario, self.head);
         changed.profile = profile;
         let cause = Cause::new(Culprit::Setting(words.key), words.cause);
-        let change = Change { changed, settings: None, title: words.title, text: words.order, cause };
+        let change = Change {
+            changed,
+            settings: None,
+            title: words.title,
+            text: words.order,
+            cause,
+            parts: Vec::new(),
+            sign: None,
+        };
         self.ladders.push(vec![Proposal::Made(Box::new(change))]);
     }
 }

@@ -9,9 +9,12 @@ use scenarios::language::Missing;
 use scenarios::{Product, ProfileName, Resume};
 
 /// The timers of oVirt's manager that delay a restart or a fencing, with values to try, and what these cost.
-const TIMERS: [(&str, &[u64], &str); 8] = [
-    ("RetryToRunAutoStartVmLongIntervalInSeconds", &[60], MORE_ATTEMPTS),
-    ("RetryToRunAutoStartVmShortIntervalInSeconds", &[10], MORE_ATTEMPTS),
+const TIMERS: [(&str, &[u64], &str); 7] = [
+    (
+        "RetryToRunAutoStartVmLongIntervalInSeconds",
+        &[60],
+        "A VM that cannot start then causes more attempts and events.",
+    ),
     ("MaxTimeAutoStartBlockedOnPriority", &[60, 10], "VMs may then start before those on which they depend."),
     (
         "DisableFenceAtStartupInSec",
@@ -23,13 +26,16 @@ const TIMERS: [(&str, &[u64], &str); 8] = [
     ("TimeoutToResetVdsInSeconds", &[30, 15], "The manager then fences a host after a shorter network outage."),
     ("TimeoutToResetVdsInSeconds", &[120, 180, 300], "The VMs of a dead host then start later."),
 ];
-const MORE_ATTEMPTS: &str = "A VM that cannot start then causes more attempts and events.";
-
 impl Proposals<'_> {
     pub(super) fn add_resume(&mut self) {
         if self.scenario.vms.iter().any(|vm| vm.lease.is_none() && vm.resume != Resume::Auto) {
             let cause = "The VM's resume behaviour keeps it paused after an I/O error.";
-            let order = "Let the VM resume by itself when its storage is back (`resume = \"auto\"`).";
+            let order = match self.has_ovirt() {
+                true => "Let the VM resume by itself when its storage is back (`resume = \"auto\"`).",
+                false => {
+                    "Have a script run `virsh resume` when the storage is back (`resume = \"auto\"`). libvirt does not do that."
+                }
+            };
             let cost = "Without a lease, that is safe only if nobody starts the paused VM on another host.";
             self.add(Setter::new(Key::Resume, "resume=auto".to_owned(), cause, order).costs(cost));
         }
@@ -79,7 +85,7 @@ impl Proposals<'_> {
 
     /// Whether oVirt manages the VMs. With plain libvirt, the simulated manager represents the operator who restarts them.
     fn has_ovirt(&self) -> bool {
-        !self.scenario.vms.is_empty() && self.scenario.site().is_none_or(|site| site.product != Product::Libvirt)
+        !self.scenario.vms.is_empty() && self.scenario.product() != Some(Product::Libvirt)
     }
 
     /// Adds the default of each of oVirt's timers that the file has changed.
@@ -92,7 +98,7 @@ impl Proposals<'_> {
             {
                 let (name, meaning) = (key.key, key.row.meaning);
                 let cause = format!("The manager's {name} is {own}, and its default is {usual}. {meaning}");
-                let order = format!("Go back to the default, `{name} = {usual}`.");
+                let order = format!("Go back to the default, `{name} = {usual}`, and restart ovirt-engine.");
                 self.add(Setter::new(Key::Manager, format!("{name}={usual}"), cause, order));
             }
         }
@@ -167,7 +173,7 @@ impl Proposals<'_> {
         for (name, values, cost) in TIMERS.into_iter().take(if self.has_ovirt() { TIMERS.len() } else { 0 }) {
             for value in values {
                 let cause = format!("The manager's timer {name} does not fit this failure.");
-                let order = format!("Set `{name} = {value}` with `engine-config`.");
+                let order = format!("Set `{name} = {value}` with `engine-config`, and restart ovirt-engine.");
                 self.add(Setter::new(Key::Manager, format!("{name}={value}"), cause, order).costs(cost));
             }
         }

@@ -4,11 +4,13 @@ use super::{Proposals, Setter};
 use crate::cause::Key;
 use crate::hosts::Setting;
 use model::Instant;
-use reports::account::{Oddity, SECOND, State, longest_reconnect, surviving_io_timeout, tune_command};
+use reports::account::{Oddity, SECOND, State, longest_reconnect, tune_command};
 use scenarios::moments::{is_cut, length_of_cut};
-use scenarios::{ProfileName, Range};
+use scenarios::timeouts::{io_timeouts, timeouts};
+use scenarios::{Fault, ProfileName, Range};
+use tune::advice::surviving_io_timeout;
 use tune::formulas;
-use tune::scripted::setting;
+use tune::scripted::slowest;
 use tune::words::price;
 
 /// sanlock's defaults, in seconds.
@@ -26,7 +28,7 @@ const NEW_WATCHDOG: &str = "First stop the lockspace everywhere, or two hosts ca
 impl Proposals<'_> {
     /// Adds the default of each timeout that the file has changed, and one io_timeout for all hosts.
     pub(super) fn add_default_timeouts(&mut self) {
-        let (shortest, longest) = (self.io_timeout(), setting(self.scenario).io_timeout as u64);
+        let (shortest, longest) = (self.io_timeout(), slowest(self.scenario).io_timeout as u64);
         if shortest < longest {
             let values = self.values(Setting::IoTimeout);
             let cause = format!("{values}. With the shortest, leases are lost after {} s.", 8 * shortest);
@@ -40,8 +42,7 @@ impl Proposals<'_> {
         let differs = |what: &str, setting| format!("{what} differs from its default: {}.", self.values(setting));
         let back = |key: &str, value: u64| format!("Go back to the default, `{key} = {value}`.");
         let mut setters = Vec::new();
-        if self.any_host(|host| host.io_timeout != Range::exactly(IO_TIMEOUT)) && IO_TIMEOUT >= self.least_io_timeout()
-        {
+        if io_timeouts(self.scenario) != Range::exactly(IO_TIMEOUT) && IO_TIMEOUT >= self.least_io_timeout() {
             let cause = differs("sanlock's time limit for one disk request", Setting::IoTimeout);
             setters.push(self.io_timeout_of(IO_TIMEOUT, cause, back("io_timeout", IO_TIMEOUT), NEW_IO_TIMEOUT));
         }
@@ -49,7 +50,7 @@ impl Proposals<'_> {
             let cause = differs("The time after which the watchdog resets a host", Setting::WatchdogTimeout);
             setters.push(self.watchdog_of(WATCHDOG, cause, back("watchdog", WATCHDOG)));
         }
-        let grace = setting(self.scenario).kill_grace() as u64;
+        let grace = slowest(self.scenario).kill_grace() as u64;
         if self.any_host(|host| host.kill_grace != grace) {
             let cause =
                 differs("The time that sanlock gives programs to exit before it kills them", Setting::KillGrace);
@@ -59,16 +60,21 @@ impl Proposals<'_> {
     }
 
     pub(super) fn add_io_timeout_for_outage(&mut self) {
-        let Some(outage) = self.longest_outage() else { return };
-        let how = format!("`{}` says how to change the io_timeout safely.", tune_command(self.scenario, outage));
-        for seconds in [surviving_io_timeout(outage), outage / 5 + 2] {
+        let (Some(worst), own) = (self.worst_outage(), self.outages().max()) else { return };
+        let mut how = format!("`{}` says how to change the io_timeout safely.", tune_command(self.scenario, worst));
+        if self.joined_outage() == Some(worst) {
+            how = format!("It allows for {worst} s without storage, because the gate joins two outages. {how}");
+        }
+        let too_long = own.filter(|outage| surviving_io_timeout(*outage) > self.io_timeout());
+        let cause = format!(
+            "{}{}. A host gives up its leases after 8 io_timeouts without a renewal.",
+            self.values(Setting::IoTimeout),
+            too_long.map_or(String::new(), |outage| format!(", which is too short for an outage of {outage} s"))
+        );
+        for seconds in [surviving_io_timeout(worst), surviving_io_timeout(worst) + 1, worst / 5 + 2] {
             if seconds > self.io_timeout() {
-                let cause = format!(
-                    "{}, which is too short for an outage of {outage} s. A host gives up its leases after 8 \
-                     io_timeouts without a renewal; io_timeout is sanlock's time limit for one disk request.",
-                    self.values(Setting::IoTimeout)
-                );
-                self.add(self.io_timeout_of(seconds, cause, format!("Set `io_timeout = {seconds}`."), &how));
+                let setter = self.io_timeout_of(seconds, cause.clone(), format!("Set `io_timeout = {seconds}`."), &how);
+                self.add(if too_long.is_some() { setter.shown_by(|harm| harm.has_lost_leases) } else { setter });
             }
         }
     }
@@ -90,7 +96,7 @@ impl Proposals<'_> {
     }
 
     pub(super) fn add_other_io_timeouts(&mut self) {
-        let (own, values) = (setting(self.scenario).io_timeout as u64, self.values(Setting::IoTimeout));
+        let (own, values) = (slowest(self.scenario).io_timeout as u64, self.values(Setting::IoTimeout));
         let step = |seconds, cause: &str| {
             self.io_timeout_of(seconds, cause.to_owned(), format!("Set `io_timeout = {seconds}`."), NEW_IO_TIMEOUT)
         };
@@ -109,7 +115,7 @@ impl Proposals<'_> {
         if self.any_host(|host| host.watchdog.is_none()) {
             return;
         }
-        let (own, values) = (setting(self.scenario).watchdog as u64, self.values(Setting::WatchdogTimeout));
+        let (own, values) = (slowest(self.scenario).watchdog as u64, self.values(Setting::WatchdogTimeout));
         for seconds in [90, 120, 180, 45, 30].into_iter().filter(|seconds| *seconds != own) {
             let cause = match seconds > own {
                 true => format!("{}, and the host was stalled or busy for longer.", capitalised(&values)),
@@ -126,8 +132,11 @@ impl Proposals<'_> {
     }
 
     /// `how` says how to make the change.
-    fn io_timeout_of(&self, seconds: u64, cause: String, order: String, how: &str) -> Setter {
-        let old = setting(self.scenario);
+    fn io_timeout_of(&self, seconds: u64, cause: String, mut order: String, how: &str) -> Setter {
+        if timeouts(self.scenario).iter().all(|it| it.is_own) {
+            order += " The file has it under `[[lockspace]]`.";
+        }
+        let old = slowest(self.scenario);
         let new = formulas::Setting { io_timeout: seconds as f64, ..old };
         let mut cost = format!("{}.", price(&old, &new));
         if new.io_timeout < old.io_timeout {
@@ -144,7 +153,7 @@ impl Proposals<'_> {
     }
 
     fn watchdog_of(&self, seconds: u64, cause: String, mut order: String) -> Setter {
-        let old = setting(self.scenario);
+        let old = slowest(self.scenario);
         let is_old =
             |host: &scenarios::HostPlan| scenarios::profile_of_host(host, self.head.profile) == ProfileName::Sanlock385;
         if seconds != WATCHDOG && self.any_host(is_old) {
@@ -159,23 +168,36 @@ impl Proposals<'_> {
         Setter::new(Key::Watchdog, format!("watchdog={seconds}"), cause, order).costs(cost)
     }
 
-    /// Returns the shortest io_timeout of the hosts, in seconds.
+    /// Returns the shortest io_timeout in effect, in seconds.
     fn io_timeout(&self) -> u64 {
-        self.scenario.hosts.iter().map(|host| host.io_timeout.low).min().unwrap_or(IO_TIMEOUT)
+        io_timeouts(self.scenario).low
     }
 
     /// Returns the shortest io_timeout with which the leases survive each outage that they survive now.
     fn least_io_timeout(&self) -> u64 {
-        let own = setting(self.scenario).io_timeout as u64;
-        self.outages().map(surviving_io_timeout).filter(|needed| *needed <= own).fold(IO_TIMEOUT_MIN, u64::max)
+        let own = slowest(self.scenario).io_timeout as u64;
+        self.outages()
+            .chain(self.joined_outage())
+            .map(surviving_io_timeout)
+            .filter(|needed| *needed <= own)
+            .fold(IO_TIMEOUT_MIN, u64::max)
     }
 
-    pub(super) fn longest_outage(&self) -> Option<u64> {
-        self.outages().max()
+    /// Returns the longest outage that the gate can have.
+    pub(super) fn worst_outage(&self) -> Option<u64> {
+        self.outages().chain(self.joined_outage()).max()
+    }
+
+    /// Returns the length of two random outages, one of which begins as the other ends. The gate's hard cases have that.
+    fn joined_outage(&self) -> Option<u64> {
+        let cuts =
+            [Fault::CutOne, Fault::CutAll, Fault::PathFails].into_iter().filter_map(|it| self.scenario.faults.get(it));
+        let micros = cuts.map(|wish| wish.lasts.high + longest_reconnect(self.scenario)).max()?;
+        Some((2 * micros).div_ceil(SECOND)).filter(|seconds| *seconds < OUTAGE_MAX)
     }
 
     /// Returns the length of each outage for which one would choose timeouts, as a host sees it, in seconds.
-    fn outages(&self) -> impl Iterator<Item = u64> {
+    pub(super) fn outages(&self) -> impl Iterator<Item = u64> {
         let cuts = self.scenario.script.iter().filter(|event| is_cut(&event.command));
         let scripted = cuts.filter_map(|cut| length_of_cut(self.scenario, cut));
         let scripted = scripted.map(|lasts| lasts.high + longest_reconnect(self.scenario));

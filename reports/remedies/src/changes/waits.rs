@@ -4,16 +4,16 @@ use super::{Proposals, Setter};
 use crate::cause::Key;
 use lease_core::printable::shown;
 use reports::account::SECOND;
-use scenarios::{Scenario, StorageKind};
+use scenarios::{Product, Scenario, StorageKind};
 use tune::formulas::{POLLING_INTERVAL, Setting};
-use tune::scripted::setting;
+use tune::scripted::quickest;
 use tune::wait::fitting_mount;
 
 impl Proposals<'_> {
     /// Adds a wait that outlasts the outage, and one that fits the timeouts.
     pub(super) fn add_waits(&mut self) {
-        let outage = self.longest_outage();
-        let outlasting = outage.and_then(|outage| Wait::outlasting(self.scenario, outage));
+        let outage = self.outages().max();
+        let outlasting = self.worst_outage().and_then(|outage| Wait::outlasting(self.scenario, outage));
         for Wait { settings, before, words, was_longer, .. } in
             outlasting.into_iter().chain(Wait::fitting(self.scenario))
         {
@@ -21,13 +21,14 @@ impl Proposals<'_> {
                 _ if was_longer => format!(
                     "{before}, although sanlock gives up its leases after {} s. A program cannot exit while its I/O \
                      is pending.",
-                    setting(self.scenario).lost_after()
+                    quickest(self.scenario).lost_after()
                 ),
-                Some(outage) => format!("{before}, but the outage lasts {outage} s."),
+                Some(outage) => format!("{before}, and the outage lasts {outage} s."),
                 None => format!("{before}, although the leases survive a longer outage."),
             };
             let cost = if was_longer { "In a longer outage, VMs and volumes then get I/O errors." } else { "" };
-            self.add(Setter::new(Key::FailsAfter, settings, cause, format!("Set {words}.")).costs(cost));
+            let setter = Setter::new(Key::FailsAfter, settings, cause, format!("Set {words}.")).costs(cost);
+            self.add(if was_longer { setter } else { setter.shown_by(|harm| !harm.failed_writes.is_empty()) });
         }
     }
 }
@@ -37,7 +38,7 @@ pub(super) struct Wait {
     /// As `--set` takes them.
     pub(super) settings: String,
     /// How long it waited before, as a sentence without its full stop.
-    before: String,
+    pub(super) before: String,
     /// The new value, as the object of "set".
     pub(super) words: String,
     pub(super) was_longer: bool,
@@ -54,7 +55,7 @@ impl Wait {
 
     /// `None`: I/O neither fails in an outage that the leases survive, nor waits until the watchdog fires.
     pub(super) fn fitting(scenario: &Scenario) -> Option<Wait> {
-        let setting = setting(scenario);
+        let setting = quickest(scenario);
         let fitting = f64::from(setting.fitting_retries(POLLING_INTERVAL)) * POLLING_INTERVAL;
         Wait::of(scenario, 0.0, |least, most| most > setting.longest_queue() || least < setting.survives().min(fitting))
     }
@@ -87,7 +88,7 @@ impl Wait {
 
     /// `most`: the longest that the storage waits now, in seconds.
     fn of_storage(scenario: &Scenario, index: usize, seconds: f64, most: f64) -> Wait {
-        let (storage, setting) = (&scenario.storages[index], setting(scenario));
+        let (storage, setting) = (&scenario.storages[index], quickest(scenario));
         let (name, after) = (shown(&storage.name), storage.gives_up.low / SECOND);
         let was_longer = most > setting.longest_queue();
         let wait = |settings, before, words| Wait { settings, before, words, was_longer, is_finite: most.is_finite() };
@@ -104,7 +105,18 @@ impl Wait {
                 ),
                 None => format!("The hard mount lets I/O to storage {name} wait for ever"),
             };
-            let mut words = format!("the NFS mount options `soft,timeo={timeo},retrans={retrans}`");
+            let mut words = match scenario.product() {
+                // oVirt's engine refuses these two as mount options, and vdsm mounts `soft`.
+                Some(Product::Ovirt | Product::OvirtHosted) => format!(
+                    "Timeout to {timeo} and Retransmissions to {retrans} in the storage domain's Custom Connection Parameters{}",
+                    if mount.is_soft { "" } else { ", and remove `hard` there" }
+                ),
+                _ => format!("the NFS mount options `soft,timeo={timeo},retrans={retrans}`"),
+            };
+            if mount.is_version_4 && was_longer {
+                words += ". With NFS 4, I/O fails only once the connection has ended. That took 80 to 114 s in our records, \
+                          and does not happen if the server only hangs, so the host can still be reset";
+            }
             if !mount.is_soft {
                 // The caller ends the sentence.
                 words += &format!(". {}", explain::settings::SOFT_RISK.trim_end_matches('.'));

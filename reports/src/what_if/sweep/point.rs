@@ -4,7 +4,8 @@ use crate::account::Harm;
 use crate::results::CampaignVerdict;
 use crate::what_if::{Column, Estimate, LIMITS_ON_TIME, verdict_of};
 use model::history::{Property, Symptom};
-use scenarios::{Expected, FailedRun, Judgement, ProfileName, Scenario, Wait, moments};
+use scenarios::acceptance::Acceptance;
+use scenarios::{FailedRun, Judgement, ProfileName, Scenario, Wait, moments};
 use serde::Serialize;
 
 /// What a sweep says about a value. The worst comes last.
@@ -51,7 +52,7 @@ impl Badness {
         }
     }
 
-    fn of_run(run: &Harm, variant: &Scenario, expected: &Expected) -> Option<Badness> {
+    fn of_run(run: &Harm, variant: &Scenario, accepted: Acceptance) -> Option<Badness> {
         let (forbidden, has_limits) = (variant.forbidden(), moments::has_limits(variant));
         // Later violations may only follow from the first.
         let first = run.violated.iter().copied().find(|it| !LIMITS_ON_TIME.contains(it));
@@ -64,7 +65,7 @@ impl Badness {
             }
             () if forbidden.failed_write && !run.details.failed_writes.is_empty() => Badness::IoError,
             () if run.breaks_limits || is_late => Badness::Downtime,
-            () => Badness::Invariant(first.filter(|it| !expected.names(it.id()))?),
+            () => Badness::Invariant(first.filter(|it| !accepted.names(*it))?),
         })
     }
 }
@@ -91,7 +92,7 @@ impl<'a> PointRuns<'a> {
     }
 
     fn bad_runs(&self) -> impl Iterator<Item = (Badness, usize)> {
-        let badness = |run| Badness::of_run(run, self.variant, self.variant.expected(self.profile));
+        let badness = |run| Badness::of_run(run, self.variant, Acceptance::of(self.variant, self.profile));
         self.sample.iter().zip(0..).filter_map(move |(run, index)| Some((badness(run)?, index)))
     }
 
@@ -145,6 +146,8 @@ pub struct Point {
     resets: Estimate,
     /// On the same hosts as `kills`.
     pub(super) io_errors: Estimate,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lesser_violations: Option<Estimate>,
     /// The median.
     downtime_seconds: Estimate,
     pub(super) downtime_seconds_max: f64,
@@ -158,8 +161,9 @@ pub struct Point {
 }
 
 impl Point {
-    /// `column` has the figures of the sample. `hazard` says, as a clause, what can happen in another failure.
-    pub fn new(runs: PointRuns<'_>, column: &Column, hazard: Option<&str>) -> Point {
+    /// `column` has the figures of the sample, and the hazards that speak against the point.
+    pub fn new(runs: PointRuns<'_>, column: &Column) -> Point {
+        let hazard = column.hazards.first().map(|it| it.words());
         let PointRuns { variant, sample, gate, .. } = runs;
         let judgement = gate.cloned().unwrap_or_default();
         let unfenced = column.cannot_fence.then_some("With these settings, fencing switches no host off.");
@@ -196,6 +200,7 @@ impl Point {
             io_errors: Estimate::share(sample, |run| {
                 run.details.failed_writes.iter().any(|it| !allowed.contains(it.host))
             }),
+            lesser_violations: column.lesser_violations,
             downtime_seconds: column.downtime_median_seconds.unwrap_or(none),
             downtime_seconds_max: downtimes.max().unwrap_or(0) as f64 / 1e6,
             failover_seconds: None,

@@ -6,6 +6,7 @@ use super::{table_mut, tables_mut};
 use crate::durations::parse_duration;
 use crate::random::Range;
 use crate::scenario::Scenario;
+use crate::timeouts::{io_timeouts, watchdogs};
 use toml::{Table, Value};
 
 const SECOND: u64 = 1_000_000;
@@ -75,9 +76,9 @@ pub(super) fn text_of(micros: Range) -> Value {
     if micros.low == micros.high { text(micros.low) } else { text(micros.low) + ".." + &text(micros.high) }.into()
 }
 
-/// Returns the longest io_timeout of the hosts, in microseconds.
+/// Returns the longest io_timeout, in microseconds.
 fn io_timeout(scenario: &Scenario) -> u64 {
-    scenario.hosts.iter().map(|host| host.io_timeout.high).max().unwrap_or(0) * SECOND
+    io_timeouts(scenario).high * SECOND
 }
 
 /// Returns how long a host needs to join its lockspaces one after the other, in microseconds.
@@ -88,7 +89,6 @@ fn join_time(scenario: &Scenario) -> u64 {
 
 /// Returns about how long it takes from a fault to the next owner, in microseconds.
 fn failover_time(scenario: &Scenario) -> u64 {
-    let watchdog = scenario.hosts.iter().map(|host| host.watchdog.map_or(60, |seconds| seconds.high)).max();
     let queue = scenario.storages.iter().map(|storage| storage.gives_up.high).max();
-    8 * io_timeout(scenario) + watchdog.unwrap_or(0) * SECOND + queue.unwrap_or(0)
+    8 * io_timeout(scenario) + watchdogs(scenario).high * SECOND + queue.unwrap_or(0)
 }

@@ -1,0 +1,48 @@
+//! The timeouts that are in effect in a scenario. A lockspace's own io_timeout replaces that of the hosts.
+
+use crate::random::Range;
+use crate::scenario::Scenario;
+
+/// sanlock's default watchdog timeout, in seconds.
+const WATCHDOG: u64 = 60;
+
+/// The timeouts of one lockspace over all hosts, in seconds.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct LockspaceTimeouts {
+    pub lockspace: usize,
+    pub io_timeout: Range,
+    pub watchdog: Range,
+    /// Whether the io_timeout stands in its own table.
+    pub is_own: bool,
+}
+
+/// Returns those of each lockspace that has leases, or of all if none has.
+pub fn timeouts(scenario: &Scenario) -> Vec<LockspaceTimeouts> {
+    let hosts = || scenario.hosts.iter();
+    let of_hosts = span(hosts().map(|host| host.io_timeout));
+    let watchdog = span(hosts().map(|host| host.watchdog.unwrap_or(Range::exactly(WATCHDOG))));
+    let leases = &scenario.resources;
+    let is_used = |index: &usize| leases.is_empty() || leases.iter().any(|it| usize::from(it.lockspace) == *index);
+    let of_lockspace = |lockspace| {
+        let own = scenario.own_io_timeout(lockspace).map(|seconds| Range::exactly(seconds.into()));
+        LockspaceTimeouts { lockspace, io_timeout: own.unwrap_or(of_hosts), watchdog, is_own: own.is_some() }
+    };
+    (0..scenario.lockspaces.len()).filter(is_used).map(of_lockspace).collect()
+}
+
+/// Returns the shortest and the longest io_timeout of the [`timeouts`].
+pub fn io_timeouts(scenario: &Scenario) -> Range {
+    span(timeouts(scenario).iter().map(|it| it.io_timeout))
+}
+
+/// Returns the shortest and the longest watchdog timeout of the [`timeouts`].
+pub fn watchdogs(scenario: &Scenario) -> Range {
+    span(timeouts(scenario).iter().map(|it| it.watchdog))
+}
+
+fn span(ranges: impl Iterator<Item = Range>) -> Range {
+    ranges
+        .reduce(|one, other| Range::new(one.low.min(other.low), one.high.max(other.high)))
+        .unwrap_or(Range::exactly(0))
+}
