@@ -3,4 +3,5 @@
 #[path = "../../tests/support/depth.rs"]
 mod depth;
 mod own_invariants;
+mod regression_tests;
 mod stepping;

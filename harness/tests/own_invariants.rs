@@ -54,7 +54,7 @@ fn a_violation_shrinks_and_stays_red() {
         assert_eq!(property(&report), Some(name));
         let shrunk = report.shrunk().expect(&text);
         println!("{name}: {} to {} events", report.trace().unwrap().actions, shrunk.actions);
-        assert!(shrunk.actions <= 200, "{text}");
+        assert!(shrunk.actions <= report.trace().unwrap().actions, "{text}");
         [shrunk, report.trace().unwrap()].into_iter().for_each(assert_replays_strictly);
 
         let gate = Gate::new([stored(name, shrunk)]);

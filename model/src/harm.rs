@@ -38,7 +38,7 @@ pub struct RunHarm {
     pub shared_writes: Vec<SharedWrite>,
     /// In the order of their first errors.
     pub failed_writes: Vec<FailedWrites>,
-    /// Whether a write reached a volume after its host had lost the lock.
+    /// Whether a write reached a volume a minute or more after its host had lost the lock. A kill command takes less.
     pub has_unlocked_write: bool,
 }
 
@@ -291,7 +291,9 @@ impl HarmMeter {
                 if Protected::Volume(lock).is_measured(setup) =>
             {
                 let mut holders = self.holders.of(Protected::Volume(lock)).iter();
-                self.harm.has_unlocked_write |= holders.any(|holder| holder.host == host && holder.is_killed);
+                let loss = self.harm.kills.iter().rfind(|kill| (kill.it, kill.host) == (Protected::Volume(lock), host));
+                self.harm.has_unlocked_write |= holders.any(|holder| holder.host == host && holder.is_killed)
+                    && loss.is_some_and(|loss| at.micros_since(loss.at) >= 60_000_000);
             }
             Event::GuestTold { host, process, failed: true, .. } => {
                 self.count_failed_write(at, Protected::Machine(process), host);

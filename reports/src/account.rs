@@ -15,6 +15,7 @@ mod facts;
 mod headlines;
 mod late_write;
 mod lease_wait;
+mod lengths;
 mod logged;
 mod lvm;
 mod narrator;
@@ -132,6 +133,8 @@ pub struct Account {
     pub ballot: Option<BallotPicture>,
     /// Until when the run is known. This may be after its violation.
     pub end: Instant,
+    /// The paragraphs of the lead that the steps repeat, or that say nothing about the finding.
+    details: Vec<String>,
 }
 
 impl Observer<'_> {
@@ -206,6 +209,7 @@ impl Account {
         let mut added_from = None;
         let origin = run.run.map_or(Origin::Recorded, |run| run.head().origin());
         let booted = observer.narrator.booted.iter().copied().collect();
+        let is_detail = !crate::excuses::concern_split_brain(&observer.excused);
         let not_judged = crate::excuses::sentence(&observer.excused, case.wanted, 1).filter(|_| verdict.holds());
         let broken_assumption = match verdict {
             Verdict::Violated(violation) => observer.assumptions.behind(violation, &case.setup),
@@ -213,7 +217,8 @@ impl Account {
         };
         let late_write = observer.assumptions.late_write_behind(verdict);
         let renewals = observer.renewals.clone();
-        let record = match verdict {
+        let mut is_shrunk = false;
+        let mut record = match verdict {
             Verdict::Violated(violation) if violation::lasts(violation.property, &case.setup) => {
                 let new_observer = || {
                     let mut further = Observer::new(case);
@@ -231,11 +236,16 @@ impl Account {
                     None => observer.finish(violation.at),
                 }
             }
-            Verdict::Violated(violation) => observer.finish(violation.at),
+            Verdict::Violated(violation) => {
+                is_shrunk = case.scenario.check.is_none() && run.leaves_its_seed(case, violation.at);
+                observer.finish(violation.at)
+            }
             Verdict::Asserted { at, .. } => observer.finish(*at),
             // The record then ends with its last event.
             Verdict::Holds => observer.finish(Instant::START),
         };
+        record.is_minimal =
+            case.scenario.check.is_some() || origin == Origin::Recorded && (is_shrunk || added_from.is_some());
         let failed_ballot = match verdict {
             Verdict::Violated(violation) => ballots::Failure::of(violation, &case.setup, &record.ballots),
             _ => None,
@@ -249,6 +259,13 @@ impl Account {
             late_write::explain(&mut finding, write, &record, Names(&case.setup));
         }
         together::merge_steps(&mut finding.steps, Names(&case.setup), &record);
+        let failed_at = finding.steps.iter().find(|step| step.is_violation()).map(|step| step.at);
+        if let Some(at) = failed_at
+            .or(finding.steps.last().map(|step| step.at))
+            .filter(|_| !verdict.holds() && case.scenario.incident.is_none())
+        {
+            lengths::complete(&mut finding.steps, &record, at, case.scenario.storages.len() == 1);
+        }
         let is_about_downtime = verdict.holds() || verdict.property() == Some(model::history::Property::Up.id());
         let has_stranded_vms = is_about_downtime && stranded::explain(&mut finding, case, &record);
         if is_about_downtime
@@ -262,13 +279,19 @@ impl Account {
         finding.lead.extend(stranded::grace_period(case, &record).filter(|_| is_about_downtime));
         let lease_wait = renewals.wait_behind(verdict, case, &record).filter(|_| !has_stranded_vms);
         let ballot = failed_ballot.map(|failure| failure.picture(&finding.steps));
+        let is_in_steps = finding.overlap.is_some()
+            && case.setup.vms.is_empty()
+            && case.setup.lvm.is_empty()
+            && case.scenario.incident.is_none();
+        let mut details = Vec::from_iter(finding.lead.first().filter(|_| is_in_steps).cloned());
+        details.extend(not_judged.clone().filter(|_| is_detail));
         finding.lead.splice(..0, aftermath::origin_sentence(origin, case));
         finding.lead.extend(broken_assumption.map(BrokenAssumption::text));
         finding.lead.extend(not_judged);
         finding.lead.extend(added_from.map(|at| aftermath::added_sentences(origin, case, &record.clock.time(at))));
         let observer::RunRecord { clock, mut facts, spans, odd_ios, harm, end, .. } = record;
         // Each migration and each refused start has a second copy. It matters only as a step.
-        facts.retain(|fact| fact.kind != Kind::SecondCopy);
+        facts.retain(|fact| !matches!(fact.kind, Kind::SecondCopy | Kind::Migrated));
         facts.retain(|fact| case.setup.lvm.is_empty() || !lvm::is_routine(fact));
         Account {
             finding,
@@ -285,6 +308,7 @@ impl Account {
             booted,
             ballot,
             end,
+            details,
         }
     }
 
@@ -313,22 +337,18 @@ impl Account {
         crate::faults::line(counts, 1).map_or(String::new(), |line| line + "\n")
     }
 
-    /// Returns the line that says how a ballot has failed. Empty: none has.
-    pub fn ballot_line(&self) -> String {
-        self.ballot.as_ref().map_or(String::new(), |ballot| format!("Why it happened. {}\n", ballot.flaw))
-    }
-
-    /// Returns the headline, the lead, the numbered steps and the [`Account::ballot_line`] as text for a terminal. Its
-    /// lines are not yet wrapped.
+    /// Returns the headline, the [`Account::story`] and the flaw of a ballot as text for a terminal. Its lines are not yet
+    /// wrapped.
     pub fn text(&self) -> String {
-        self.text_with("") + &self.ballot_line()
+        let flaw = self.ballot.as_ref().map_or(String::new(), |ballot| format!("Why it happened. {}\n", ballot.flaw));
+        format!("{}.\n{}{flaw}", self.finding.headline, self.story(true))
     }
 
-    /// Returns the headline, further `lines`, the lead and the numbered steps.
-    pub fn text_with(&self, lines: &str) -> String {
-        let Finding { headline, lead, steps, .. } = &self.finding;
-        let mut text = format!("{headline}.\n{lines}");
-        for paragraph in lead {
+    /// Returns the lead and the numbered steps.
+    pub fn story(&self, has_details: bool) -> String {
+        let Finding { lead, steps, .. } = &self.finding;
+        let mut text = String::new();
+        for paragraph in lead.iter().filter(|it| has_details || !self.details.contains(it)) {
             let _ = writeln!(text, "{paragraph}");
         }
         let width = steps.iter().map(|step| self.clock.time(step.at).len()).max().unwrap_or(0);

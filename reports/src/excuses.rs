@@ -22,12 +22,17 @@ pub fn sentence(excused: &Excused, only: Option<Property>, runs: u64) -> Option<
     properties.sort_by_key(|property| property.rule().rank);
     let (worst, others) = properties.split_first()?;
     let run = if runs == 1 { "run" } else { "runs" };
-    let mut text = format!("For part of the {run}, leaselab did not check that {}", demand(*worst));
+    let mut text = format!("For part of the {run}, leaselab did not check that {} ({worst})", demand(*worst));
     if !others.is_empty() {
         let ids = others.iter().map(|property| property.id()).collect::<Vec<_>>().join(", ");
-        text += &format!(", nor the {} {ids}", if others.len() == 1 { "invariant" } else { "invariants" });
+        text += &format!(". The same goes for {ids}");
     }
     Some(text + ".")
+}
+
+/// Whether an invariant about split brains was not judged in full.
+pub fn concern_split_brain(excused: &Excused) -> bool {
+    excused.uses.keys().any(|(_, id)| Property::from_id(id).is_some_and(|it| it.rule().is_split_brain))
 }
 
 /// Returns a table of the excuses that were used, and a line about the answers. Empty if there were none of either.

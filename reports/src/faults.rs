@@ -20,8 +20,8 @@ pub fn line(fired: impl IntoIterator<Item = (&'static str, u64)>, runs: u64) -> 
         let times = grouped(others.iter().map(|(_, times)| times).sum());
         parts.push(format!("and {times} of {}", counted(others.len() as u64, "other kind")));
     }
-    let of_runs = if runs > 1 { format!(" in {}", counted(runs, "run")) } else { " in this run".to_owned() };
-    (!parts.is_empty()).then(|| format!("Faults that took effect{of_runs}: {}.", parts.join(", ")))
+    let of_runs = if runs > 1 { format!(" in {}", counted(runs, "run")) } else { String::new() };
+    (!parts.is_empty()).then(|| format!("Faults{of_runs}: {}.", parts.join(", ")))
 }
 
 /// Returns a sentence for each random fault of a scenario that these runs lack, if its reason is known.

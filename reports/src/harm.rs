@@ -7,7 +7,7 @@ use lease_core::printable::shown;
 use model::harm::{Killer, RunHarm};
 use model::history::Property;
 use model::holders::Protected;
-use scenarios::{Wait, Waits};
+use scenarios::{Scenario, Wait, Waits};
 use serde::{Deserialize, Serialize};
 use text::number::{counted, grouped};
 
@@ -88,6 +88,45 @@ impl HarmIn {
     #[doc(hidden)]
     pub fn has_shared_writers(&self) -> bool {
         self.runs_with_shared_writers > 0
+    }
+
+    fn kinds(&self) -> [&HarmTo; 3] {
+        [&self.vms, &self.volumes, &self.leases]
+    }
+
+    fn kills(&self) -> u64 {
+        self.kinds().iter().map(|it| it.killed_by_sanlock + it.killed_by_reset + it.killed_while_paused).sum()
+    }
+
+    fn failed_writes(&self) -> u64 {
+        self.kinds().iter().map(|it| it.failed_writes).sum()
+    }
+
+    /// Returns the title and the cell of each figure of a table, with its limit. A cell is empty if a figure that most
+    /// tables lack is zero.
+    pub fn cells(&self, scenario: &Scenario) -> [(&'static str, String); 7] {
+        let forbidden = scenario.forbidden();
+        let count = |number: u64, is_limited: bool| grouped(number) + if is_limited { " (limit 0)" } else { "" };
+        let rare = |number: u64, is_limited: bool| {
+            if number > 0 || is_limited { count(number, is_limited) } else { String::new() }
+        };
+        let longest =
+            self.kinds().iter().filter_map(|it| it.downtime.quantile(1.0)).map(|it| it.seconds).fold(0.0, f64::max);
+        let is_unfinished = self.kinds().iter().any(|it| !it.downtime.longer.is_empty());
+        let limit = forbidden.downtime_micros_max.map_or(String::new(), |it| format!(" (limit {} s)", it as f64 / 1e6));
+        let kills = match forbidden.kill && !forbidden.kills_allowed_on.is_empty() {
+            true => format!("{} (kills_allowed_on)", grouped(self.kills())),
+            false => count(self.kills(), forbidden.kill),
+        };
+        [
+            ("kills", kills),
+            ("resets", count(self.resets, forbidden.reset)),
+            ("longest downtime", format!("{}{longest:.0} s{limit}", if is_unfinished { "over " } else { "" })),
+            ("failed writes", rare(self.failed_writes(), forbidden.failed_write)),
+            ("lost leases", rare(if self.kills() > 0 { 0 } else { self.runs_with_lost_leases }, false)),
+            ("failed joins", rare(self.hosts_never_joined, false)),
+            ("two writers", rare(self.runs_with_shared_writers, false)),
+        ]
     }
 
     fn kind_mut(&mut self, thing: Protected) -> &mut HarmTo {
@@ -239,45 +278,31 @@ pub fn lines<'a>(all: &[HarmIn], judged: impl IntoIterator<Item = &'a CheckResul
     lines
 }
 
-/// Returns lines that say why the harm of these runs is no failure, and how a scenario makes it one.
-pub fn how_to_forbid<'a>(all: &[HarmIn], mut scenarios: impl Iterator<Item = &'a scenarios::Scenario>) -> String {
-    let limits_kills = scenarios.all(|it| it.forbidden().kill && !it.forbidden().kills_allowed_on.is_empty());
-    let lead = "Kills happened only on the hosts on which the file allows them (kills_allowed_on).\n";
-    (if limits_kills { lead } else { "" }).to_owned() + &missing_limits(all, limits_kills)
+/// Returns the lines that say which limits on harm have held, and how to forbid the kills and resets that have passed.
+pub fn limits_held(harm: &HarmIn, scenario: &Scenario) -> String {
+    let forbidden = scenario.forbidden();
+    let no_kill = if forbidden.kills_allowed_on.is_empty() { "no kill" } else { "no kill outside kills_allowed_on" };
+    let kinds = [(forbidden.kill, no_kill), (forbidden.reset, "no reset"), (forbidden.failed_write, "no failed write")];
+    let mut limits =
+        kinds.iter().filter(|(is_set, _)| *is_set).map(|(_, words)| (*words).to_owned()).collect::<Vec<_>>();
+    limits.extend(forbidden.downtime_micros_max.map(|micros| format!("at most {} s of downtime", micros as f64 / 1e6)));
+    let held = if limits.is_empty() { String::new() } else { format!("The limits held: {}.\n", limits.join(", ")) };
+    held + &how_to_forbid([(harm, scenario)])
 }
 
-fn missing_limits(all: &[HarmIn], limits_kills: bool) -> String {
-    let any = |count: fn(&HarmTo) -> u64| {
-        all.iter().flat_map(|harm| [&harm.vms, &harm.volumes, &harm.leases]).any(|kind| count(kind) > 0)
-    };
-    let has_resets = all.iter().any(|harm| harm.resets > 0);
-    let mut never = Vec::new();
-    if !limits_kills && any(|kind| kind.killed_by_sanlock + kind.killed_by_reset + kind.killed_while_paused) {
-        never.push("kill");
+/// Returns a line that says how to forbid the harm that has passed for lack of a limit. Empty: that was only downtime.
+pub fn how_to_forbid<'a>(all: impl IntoIterator<Item = (&'a HarmIn, &'a Scenario)>) -> String {
+    let mut never = [("kill", false), ("reset", false), ("failed-write", false)];
+    for (harm, scenario) in all {
+        let forbidden = scenario.forbidden();
+        never[0].1 |= !forbidden.kill && harm.kills() > 0;
+        never[1].1 |= !forbidden.reset && harm.resets > 0;
+        never[2].1 |= !forbidden.failed_write && harm.failed_writes() > 0 && harm.kills() + harm.resets == 0;
     }
-    if has_resets {
-        never.push("reset");
+    match &never.iter().filter(|(_, has_passed)| *has_passed).map(|(word, _)| *word).collect::<Vec<_>>()[..] {
+        [] => String::new(),
+        words => format!("To fail for such harm, add {words:?} to `never` under [expect].\n"),
     }
-    if never.is_empty() && any(|kind| kind.failed_writes) {
-        never.push("failed-write");
-    }
-    let has_downtime = any(|kind| kind.downtime.count());
-    if never.is_empty() {
-        let line = "Downtime fails a run only if it exceeds a max_downtime set under [expect].\n";
-        return if has_downtime { line.to_owned() } else { String::new() };
-    }
-    let reason = if has_resets {
-        "A reset prevents a split brain, so it fails a run only if you forbid it"
-    } else if !limits_kills && any(|kind| kind.killed_by_sanlock) {
-        "sanlock kills to prevent a split brain, so a kill fails a run only if you forbid it"
-    } else {
-        "Such harm fails a run only if you forbid it"
-    };
-    if limits_kills {
-        never.insert(0, "kill");
-    }
-    let downtime = if has_downtime { " or max_downtime" } else { "" };
-    format!("{reason}: set never = {never:?}{downtime} under [expect] in the scenario.\n")
 }
 
 /// Says what has not happened in runs that did harm and broke no rule.

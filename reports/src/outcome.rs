@@ -89,8 +89,8 @@ pub fn headline_about(judged: &CheckResult, only: Option<Property>) -> String {
             (Some(_), None) if partial::has_passed_abstract_search(judged) => {
                 "No violation in an abstract search, nor in the other searches".to_owned()
             }
-            (Some(_), None) => format!("No invariant is violated in any of {extent}"),
-            (Some(_), Some(property)) => format!("{property} is not violated in any of {extent}"),
+            (Some(_), None) => "No violation within the bounds of the search".to_owned(),
+            (Some(_), Some(property)) => format!("No violation of {property} within the bounds of the search"),
             (None, _) => format!("{} in {extent}", nothing_broken(only)),
         },
         // From here on, no violation was found, and the result does not simply hold as expected.
@@ -232,9 +232,9 @@ pub fn explanation(judged: &CheckResult) -> String {
 
 /// Returns a line that says what has managed the leases. `real` is the name of the real sanlock, if that has run.
 pub fn engine_line(profile: ProfileName, real: Option<&str>) -> String {
-    let Some(name) = real else { return format!("This is a simulation of {}.\n", simulated(profile)) };
+    let Some(name) = real else { return format!("Simulation of {}.\n", simulated(profile)) };
     let versions = External::named(name).versions();
-    format!("This is a simulation in which the real sanlock {} managed the leases.\n", shown(&versions))
+    format!("Simulation with the real sanlock {}.\n", shown(&versions))
 }
 
 /// Like [`engine_line`], for the result of a campaign or of a search.
@@ -245,7 +245,7 @@ pub fn method_line(judged: &CheckResult, profile: ProfileName) -> String {
 
 #[doc(hidden)]
 fn checked_line(profile: ProfileName) -> String {
-    format!("This is a model check of {}.\n", simulated(profile))
+    format!("Model check of {}.\n", simulated(profile))
 }
 
 /// Names the sanlock of a model check, and says if some hosts have another profile.
@@ -257,19 +257,19 @@ pub fn checked_cluster_line(scenario: &scenarios::Scenario, profile: ProfileName
         return checked_line(if profile == ProfileName::WithoutLeases { profile } else { first });
     }
     let hosts: Vec<_> = own.map(|(label, own)| format!("{} runs {own}", shown(label))).collect();
-    format!("This is a model check of a mixed cluster: {}.\n", hosts.join(", "))
+    format!("Model check of a mixed cluster: {}.\n", hosts.join(", "))
 }
 
-/// Says what a profile stands for, as a noun phrase that ends with its name.
+/// Says what a profile stands for, as a noun phrase.
 #[doc(hidden)]
 pub fn simulated(profile: ProfileName) -> String {
-    let words = match profile {
+    match profile {
         ProfileName::Sanlock385 => "sanlock 3.8.5",
         ProfileName::Sanlock51 => "sanlock 5.1.1",
-        ProfileName::Hardened => "sanlock with leaselab's own fixes",
-        ProfileName::WithoutLeases => "VMs that start without their leases",
-    };
-    format!("{words} ({profile})")
+        ProfileName::Hardened => "sanlock with leaselab's own fixes (hardened)",
+        ProfileName::WithoutLeases => "VMs that start without their leases (without_leases)",
+    }
+    .to_owned()
 }
 
 /// Says how rare a violation must be, after a campaign that has found none. `None` for all other checks, and if there
@@ -287,7 +287,7 @@ pub fn rarity(judged: &CheckResult) -> Option<String> {
 pub fn demand(property: Property) -> &'static str {
     match property {
         Property::Exclusion => "each lease has only one owner",
-        Property::HostId => "no two hosts can use the same host id, their number in sanlock",
+        Property::HostId => "no two hosts use the same host id",
         Property::Deadline => "a host stops using its leases before others may take them",
         Property::Agreement => "hosts choose each new owner of a lease correctly, and only once",
         Property::Generations => "hosts can tell when sanlock on another host has rejoined",
@@ -339,11 +339,8 @@ pub fn expectation_line(judged: &CheckResult) -> &'static str {
         "This seed passes, but the scenario expects other seeds to fail.\n"
     } else if judged.property.is_some() && judged.standing == Expectation::Expected && !is_only_counted(judged) {
         match judged.expected_properties.iter().any(|id| judged.property.as_deref() == Some(id)) {
-            true => "The scenario accepts this failure under [expect], so it counts as exit status 0.\n",
-            false => {
-                "This failure is unlisted, but [expect] accepts it along with another, so it counts as exit \
-             status 0.\n"
-            }
+            true => "[expect] accepts this failure, so the exit status is 0.\n",
+            false => "[expect] accepts this failure along with a listed one, so the exit status is 0.\n",
         }
     } else {
         ""

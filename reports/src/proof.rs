@@ -31,6 +31,13 @@ pub enum Checker {
 }
 
 impl Checker {
+    const fn name(self) -> &'static str {
+        match self {
+            Checker::Stateright => "stateright",
+            Checker::Leaselab => "leaselab's own checker",
+        }
+    }
+
     pub const fn words(self) -> &'static str {
         match self {
             Checker::Stateright => "the model checker stateright",

@@ -142,6 +142,9 @@ pub struct Column {
     pub io_timeout: u32,
     /// Whether that io_timeout survives the outage that [`Comparison::advice`] is about. True if there is no advice.
     pub is_enough: bool,
+    /// Whether it adds a hazard to the file, or chooses a value that leaves one.
+    #[serde(skip)]
+    pub is_hazardous: bool,
     /// The hazards that the file or another choice lacks. The next three fields, and `adoption_fails`, are views of them.
     #[serde(skip)]
     pub hazards: Vec<Hazard>,
@@ -264,6 +267,7 @@ impl Column {
             settings,
             io_timeout: 0,
             is_enough: true,
+            is_hazardous: false,
             hazards: Vec::new(),
             can_reset_hosts: false,
             hazard: None,
@@ -427,9 +431,6 @@ pub struct Comparison {
     /// Its longest timeout of a watchdog, in seconds.
     #[serde(skip)]
     pub watchdog: u32,
-    /// Its hazards.
-    #[serde(skip)]
-    pub hazards: Vec<Hazard>,
     /// Two or more choices of settings.
     pub columns: Vec<Column>,
     pub differences: Differences,

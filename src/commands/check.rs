@@ -7,9 +7,10 @@ mod output;
 mod root_causes;
 
 use crate::files::scenarios::runnable;
+use crate::output::layout::{print_ending, print_story};
 use crate::terminal::progress::Progress;
 use harness::internal::check::{Answer, CheckerChoice, FileSubject, SearchOptions, Subject, releases};
-use output::brief_text;
+use harness::internal::describe::layout::Layout;
 pub(crate) use output::verbose_text;
 
 use crate::arguments::settings::SettingOptions;
@@ -297,7 +298,8 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         if arguments.prove {
             subject.prove(&mut answer, &search_options, &Progress::of_steps(screen.is_quiet));
         }
-        let searched = if screen.is_quiet { None } else { output::cause(&answer, &subject, run_files.has_pages()) };
+        let is_read = !screen.is_quiet || run_files.has_pages();
+        let searched = is_read.then(|| output::cause(&answer, &subject, run_files.has_pages())).flatten();
         if !only_sums_up {
             print_answer((&answer, searched.as_ref()), &subject, &again, arguments, screen)?;
         }
@@ -307,9 +309,16 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         if let Some(trace) = answer.trace().cloned() {
             let broken = Account::of_run(&trace, &interrupt::may_go_on).ok().and_then(|it| it.broken_assumption);
             scope.broken_assumptions.extend(broken.map(|broken| AssumptionBrokenIn::new(&answer.judged, broken)));
-            let search = &(answer.proof.first_lines() + &answer.proof.finder_lines(answer.states()));
+            let search = &(answer.proof.first_lines() + &answer.proof.finder_lines(answer.states(), true));
             let about = About { search, searched: searched.as_ref(), ..About::new(&again) };
-            write_run_files(&mut answer.judged, &trace, about, &Invocation::default(), &run_files, screen)?;
+            write_run_files(
+                &mut answer.judged,
+                &trace,
+                about,
+                arguments.detail.verbose.then_some(&Invocation::default()),
+                &run_files,
+                screen,
+            )?;
         }
         screen.say(if is_alone || only_sums_up { "" } else { "\n" })?;
         steps.push(answer.complete_up_to_steps);
@@ -332,9 +341,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
         let account =
             trace.as_ref().and_then(|trace| Account::of_run(trace, &crate::terminal::interrupt::may_go_on).ok());
         let of_proof: String = scope.searches[index].ballot.iter().map(|ballot| ballot.lines()).collect();
-        Some(
-            harness::internal::describe::run::failure_with(&judged[index], method, account.as_ref(), again) + &of_proof,
-        )
+        Some(Layout::of_result(&judged[index], account.as_ref(), method, again, false).to_string() + &of_proof)
     });
     if let Err(error) = outputs.write_searches(&judged, &steps, &scope) {
         screen.report_write_error(&error);
@@ -414,7 +421,12 @@ fn print_answer(
 ) -> Result<(), Misuse> {
     let (detail, invocation) = (arguments.detail, arguments.invocation(subject.scenario));
     let severity = colour::severity(std::slice::from_ref(&answer.judged));
-    screen.with_headline(severity).prose(&brief_text((answer, searched), subject, &invocation, again, detail))?;
+    let layout = match answer.judged.property {
+        Some(_) => output::of_violation((answer, searched), subject, &invocation, again, detail.verbose),
+        None => output::without_violation(answer, subject, detail.verbose),
+    };
+    print_story(&layout, severity, screen)?;
+    print_ending(&layout, screen)?;
     if detail.verbose {
         screen.lines(&format!("\n{}", verbose_text(answer)))?;
     }

@@ -4,6 +4,7 @@
 
 mod answer;
 mod baseline;
+mod files;
 mod green;
 mod pages;
 mod real;

@@ -4,12 +4,13 @@
 use crate::arguments::{Detail, ResultFiles};
 use crate::commands::simulate::answers;
 use crate::files::results::Outputs;
+use crate::output::layout::print_ending;
 use crate::output::scope;
 use crate::terminal::colour;
 use crate::terminal::screen::Screen;
 use clap::Args;
 use harness::internal::describe::again::command_for;
-use harness::internal::describe::run::failure;
+use harness::internal::describe::layout::Layout;
 use harness::internal::describe::run::violating_case;
 use harness::internal::input::selection::word;
 use harness::internal::invocation::Invocation;
@@ -62,12 +63,18 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     let mut sorted = judged.iter().zip(&subjects).collect::<Vec<_>>();
     sorted.sort_by_key(|(judged, _)| outcome::worst_first(judged));
-    let answers =
-        sorted.into_iter().map(|(result, (scenario, profile))| match again(result, scenario, *profile, &options) {
-            Some(again) => failure(result, *profile, None, &again) + USE_OF_AGAIN,
-            None => text_without_run(result, *profile, &scope, &options),
-        });
-    screen.prose(&answers.collect::<Vec<_>>().join("\n"))?;
+    for (index, (result, (scenario, profile))) in sorted.into_iter().enumerate() {
+        screen.say(if index > 0 { "\n" } else { "" })?;
+        if let Some(again) = again(result, scenario, *profile, &options) {
+            let mut layout = failure(result, *profile, &again);
+            layout.commands += USE_OF_AGAIN;
+            screen.prose(&format!("{}.\n{}\n", layout.headline, layout.story))?;
+            print_ending(&layout, screen)?;
+        } else {
+            screen.prose(&text_without_run(result, *profile, &scope, &options))?;
+            screen.say(&outcome::line(result))?;
+        }
+    }
     let parts = counted(files.len() as u64, "result file");
     screen.prose(&format!("This output summarises the runs in {parts}.\n"))?;
     screen.prose(&reports::tested::lines(&scope.tested))?;
@@ -82,7 +89,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     answers::print_conclusion(&judged, &scope.excused, arguments.detail, screen)?;
     let outputs = outputs.describing(&judged, |index| {
         let (judged, (scenario, profile)) = (&judged[index], &subjects[index]);
-        Some(failure(judged, *profile, None, &again(judged, scenario, *profile, &options)?))
+        Some(failure(judged, *profile, &again(judged, scenario, *profile, &options)?).to_string())
     });
     outputs.write(&judged, &scope)?;
     Ok(screen.status(worst(&judged).exit_status()))
@@ -100,7 +107,7 @@ fn text_without_run(judged: &CheckResult, profile: ProfileName, scope: &Scope, o
     if let Some(sentence) = excuses::sentence(&ExcusedIn::sum(excused), options.wanted(), judged.runs()) {
         text += &format!("{sentence}\n");
     }
-    text + &outcome::line(judged)
+    text
 }
 
 /// Returns the command that repeats the violating run of a result. `None`: there is no violation.
@@ -123,4 +130,8 @@ fn again(judged: &CheckResult, scenario: &Scenario, profile: ProfileName, option
     words.extend(names.iter().map(|name| format!(" {flag} {name}")));
     words.extend(options.mutant.iter().map(|name| format!(" --mutant {}", quoted(name))));
     Some(command_for(&case, &words, &Invocation::default()))
+}
+
+fn failure(judged: &CheckResult, profile: ProfileName, again: &str) -> Layout {
+    Layout::of_result(judged, None, &outcome::method_line(judged, profile), again, false)
 }

@@ -5,9 +5,10 @@ mod retest;
 use crate::arguments::Detail;
 use crate::arguments::moments::Moment;
 use crate::arguments::sanlock::RealPrograms;
-use crate::output::account::print_account;
+use crate::output::layout::{print_ending, print_run};
 use crate::terminal::screen::Screen;
 use clap::Args;
+use harness::internal::describe::layout::Paragraph;
 use harness::internal::describe::run::Listener;
 use harness::internal::describe::run::engine_of;
 use harness::internal::input::traces;
@@ -118,7 +119,7 @@ fn is_outdated(trace: &dyn Run, replayed: &Replayed) -> Result<bool, Misuse> {
     if replayed.agrees_with(head) || replayed.digest == head.digest || replayed.verdict.is_own_failure() {
         return Ok(false);
     }
-    if head.way_of_replay() == Replay::BySeed {
+    if head.way_of_replay() == Replay::BySeed && !head.lacks_code() {
         return Ok(true);
     }
     let mut actions = 0;
@@ -146,27 +147,25 @@ fn print_replay(
     let account = Account::of_replayed_run(trace, case, listener.observer, replayed, &|| true);
     listener.story.include_steps(&account);
     let summary = listener.story.lines(&replayed.verdict);
-    print_account(&account, &engine_of(head), &summary, arguments.detail, screen)?;
-    screen.prose(&(account.ballot_line() + &account.faults_line()))?;
-    screen.lines(&crash)?;
-    if arguments.detail.verbose {
-        screen.lines(&excuses)?;
-    }
-    screen.prose(&traces::note_about_seed(head, replayed.digest))?;
-
+    let mut layout = print_run((&account, &summary), &engine_of(head), arguments.detail.verbose, screen)?;
+    let tables = [crash, if arguments.detail.verbose { excuses } else { String::new() }];
+    layout.explanation.extend(tables.into_iter().filter(|it| !it.is_empty()).map(Paragraph::Verbatim));
     let (found, agrees) = (Claim::of(&replayed.verdict), replayed.agrees_with(head));
     let comparison = match (agrees, replayed.verdict.is_own_failure()) {
         (true, false) => "ended as the recorded run did, so the exit status is 0",
         (true, true) => "ended as the recorded run did",
         (false, _) => "failed: it did not end as the recorded run did",
     };
-    screen.prose(&format!("The replay {comparison}.\n"))?;
+    layout.notes = account.faults_line() + &traces::note_about_seed(head, replayed.digest);
+    layout.notes += &format!("The replay {comparison}.\n");
     if found != Claim::Holds && arguments.trace.extension().is_some_and(|extension| extension == "trace") {
         let (file, programs) = (quoted(&arguments.trace.to_string_lossy()), arguments.real.given());
-        screen.prose(&format!("For an HTML report with the cause and remedies: leaselab report {file}{programs}\n"))?;
+        layout.notes += &format!("For the cause and remedies: leaselab report {file}{programs}\n");
     }
-    screen.prose(&format!("{} ({}), seed {}\n", shown(&head.scenario.name), head.profile, head.seed))?;
-    screen.lines(&format!("expected: {}\nfound: {replayed}\n", head.verdict))?;
+    let name = shown(&head.scenario.name);
+    layout.verdict =
+        format!("{name} ({}), seed {}\nexpected: {}\nfound: {replayed}\n", head.profile, head.seed, head.verdict);
+    print_ending(&layout, screen)?;
     Ok(u8::from(!agrees || replayed.verdict.is_own_failure()))
 }
 

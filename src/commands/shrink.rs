@@ -3,7 +3,7 @@
 use crate::arguments::sanlock::RealPrograms;
 use crate::arguments::{Detail, Force, duration};
 use crate::files::destination::{Content, Destination};
-use crate::output::account::print_account;
+use crate::output::layout::{print_ending, print_run};
 use crate::terminal::interrupt::{self, Interrupts};
 use crate::terminal::screen::Screen;
 use clap::Args;
@@ -64,19 +64,13 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     destination.write_text(&small.to_string())?;
     let account = Account::of_run(&small, &interrupt::may_go_on).map_err(Misuse::new)?;
     let opening = engine_of(&small) + &describe_shrinking(&trace, &small, &shrunk);
-    print_account(&account, &opening, &small.story, arguments.detail, screen)?;
-    screen.prose(&(account.ballot_line() + &account.faults_line()))?;
-    screen.prose(&format!(
-        "{} ({}), seed {}: {}\n",
-        shown(&small.scenario.name),
-        small.profile,
-        small.seed,
-        small.verdict
-    ))?;
-    if arguments.detail.verbose {
-        screen.prose(&figures(&trace, &small, &shrunk))?;
-    }
-    screen.prose(&next_commands(destination.path(), &arguments.real.given()))?;
+    let mut layout = print_run((&account, &small.story), &opening, arguments.detail.verbose, screen)?;
+    layout.notes = account.faults_line();
+    layout.notes.extend(arguments.detail.verbose.then(|| figures(&trace, &small, &shrunk)));
+    layout.verdict =
+        format!("{} ({}), seed {}: {}\n", shown(&small.scenario.name), small.profile, small.seed, small.verdict);
+    layout.commands = next_commands(destination.path(), &arguments.real.given());
+    print_ending(&layout, screen)?;
     Ok(u8::from(account.verdict.is_own_failure()))
 }
 
@@ -95,7 +89,7 @@ fn default_output(trace: &Path) -> PathBuf {
 /// Says how much smaller the trace has become.
 fn describe_shrinking(old: &Trace, small: &Trace, shrunk: &Shrunk) -> String {
     let mut text = format!(
-        "The recorded run was shrunk from {} on {} to {} on {}.",
+        "Shrunk from {} on {} to {} on {}.",
         counted(shrunk.actions_before, "event"),
         counted(hosts_used(old) as u64, "host"),
         counted(small.actions, "event"),
@@ -127,7 +121,7 @@ fn next_commands(path: &Path, programs: &str) -> String {
     let path = path.display().to_string();
     let replay = format!("leaselab replay {}{programs}", quoted(&path));
     let mut text = format!("Trace: {} (the shorter recording)\n", shown(&path));
-    text += &format!("For an HTML report with the cause and remedies: leaselab report {}{programs}\n", quoted(&path));
+    text += &format!("For the cause and remedies: leaselab report {}{programs}\n", quoted(&path));
     text += &format!("To use it as a regression test: {replay} --expect holds\nAgain: {replay}\n");
     text
 }

@@ -30,6 +30,7 @@ use harness::internal::budget::Budget;
 use harness::internal::campaigns::{CampaignOptions, Seeds};
 use harness::internal::canary;
 use harness::internal::describe::again::again;
+use harness::internal::describe::layout::Layout;
 use harness::internal::describe::run::{DescribedRun, violating_case};
 use harness::internal::input::programs;
 use harness::internal::input::selection::Kind;
@@ -247,7 +248,7 @@ fn run_campaigns(selected: Selection, arguments: &Arguments, screen: &mut Screen
 
     // A canary is only part of the results if no violation was found in it. No other verdict counts then.
     for canary in failed(&canaries) {
-        screen.prose(&outcome::line(canary))?;
+        screen.say(&outcome::line(canary))?;
     }
     let answers = Answers {
         options: &options,
@@ -411,7 +412,8 @@ fn failure(finished: &Finished<'_>, options: &CampaignOptions, invocation: &Invo
     let repeated = rerun_if_undescribed(finished, options);
     let run = run.as_ref().or(repeated.as_ref()).filter(|_| judged.property.is_some());
     let again = run.map_or_else(command_line, |described| again(&described.run.head().case(), invocation));
-    harness::internal::describe::run::failure(judged, subject.profile, run.map(|described| &described.account), &again)
+    Layout::of_result(judged, run.map(|it| &it.account), &outcome::method_line(judged, subject.profile), &again, false)
+        .to_string()
 }
 
 /// Writes the image of the single run, and prints its path, or why there is none.

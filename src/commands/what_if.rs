@@ -27,6 +27,7 @@ use reports::account::{Harm, harm};
 use reports::what_if::{Column, Comparison, Differences, Estimate, Recommendation};
 use scenarios::moments::LENGTH_KEY;
 use scenarios::origin::is_own;
+use scenarios::timeouts::unchanged_lockspaces;
 use scenarios::{
     Case, Experiment, ProfileName, RunKind, Runner, Scenario, Settings, Unused, unused, with_harm_of_witness,
 };
@@ -271,11 +272,15 @@ impl<'a> Work<'a> {
                 .chain(timeout_advice::of_servers(scenario))
                 .chain(nfs::warnings(&self.choices, variants))
                 .chain(words::drawn(&self.choices))
+                .chain(
+                    unchanged_lockspaces(scenario)
+                        .filter(|_| self.choices.iter().any(|it| it.value("io_timeout").is_some())),
+                )
                 .collect(),
             kinds_of_lease: words::kinds_of_lease(self, true),
             io_timeout: scripted::longest_io_timeout(scenario),
             watchdog: watchdog as u32,
-            hazards: hazards::kinds(scenario, self.profile),
+
             columns: Vec::new(),
             differences: Differences::default(),
         }
@@ -313,7 +318,8 @@ impl<'a> Work<'a> {
         }
         let lost_leases_at_logged_moment = is_replay.then(|| Estimate::lost_leases(&logged));
         let stuck = recovery::stuck(&runs, variant);
-        Ok((Column { lost_leases_at_logged_moment, stuck, ..self.with_timeouts(column, variant) }, runs))
+        let is_hazardous = !tune::hazard::against(variant, self.scenario, profile, settings).is_empty();
+        Ok((Column { is_hazardous, lost_leases_at_logged_moment, stuck, ..self.with_timeouts(column, variant) }, runs))
     }
 
     /// Returns the experiment that `gate --set` makes. `None`: the scenario is built in, or has logged resets that other

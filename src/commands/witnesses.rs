@@ -5,7 +5,7 @@ mod renew;
 
 use crate::arguments::{Jobs, seeds};
 use crate::commands::simulate::answers::{CATALOGUE, catalogue_file};
-use crate::files::scenarios::file_to_rewrite;
+use crate::files::rewrite::{Rewrite, as_stored};
 use crate::files::scenarios::select;
 use crate::terminal::interrupt;
 use crate::terminal::progress::Progress;
@@ -50,7 +50,10 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     let (mut files, mut long) = (Vec::new(), Vec::new());
     for word in words.chunks(1) {
         let is_directory = Path::new(&word[0]).is_dir();
-        for file in select(word, if is_directory && !arguments.renew { Kind::Stories } else { Kind::Any })? {
+        for file in select(word, if is_directory && !arguments.renew { Kind::Stories } else { Kind::Any })?
+            .into_iter()
+            .map(as_stored)
+        {
             let plan =
                 file.check.as_ref().filter(|_| file.judged_profiles().any(|profile| has_baseline(&file, profile)));
             match plan {
@@ -119,7 +122,7 @@ fn accept(scenarios: Vec<Scenario>, arguments: &Arguments, screen: &mut Screen) 
             }
             let text = text_accepting(&scenario, profile, &expected, accepted)?;
             let changed = with_text(&scenario, &text)?;
-            file_to_rewrite(&scenario)?.write_text(&text)?;
+            Rewrite::new(&scenario, &text)?.write()?;
             has_accepted |= !found.witnesses.is_empty();
             // The next profile must change the new text, not the old one.
             scenario = changed;

@@ -4,5 +4,6 @@ pub(crate) mod destination;
 mod in_use;
 pub(crate) mod pages;
 pub(crate) mod results;
+pub(crate) mod rewrite;
 pub(crate) mod runs;
 pub(crate) mod scenarios;

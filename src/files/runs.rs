@@ -110,7 +110,7 @@ impl RunFiles {
         if let ([proof], [check]) = (&scope.searches[..], judged) {
             let states = check.searched.as_ref().map_or(0, |searched| searched.unique_states);
             notes += &proof.first_lines();
-            notes += &if check.property.is_none() { proof.lines(true) } else { proof.finder_lines(states) };
+            notes += &if check.property.is_none() { proof.lines(true) } else { proof.finder_lines(states, true) };
         }
         let text = || index.text_with_section(&command_of, &notes, &Default::default());
         let fill = |file: &mut File| file.write_all(text().as_bytes());
@@ -149,12 +149,13 @@ impl RunFiles {
 }
 
 /// Writes the trace and the page of a run if the user wants them, prints their paths, and notes them in `judged`. If a
-/// file cannot be written, reports the error and does not change the verdict.
+/// file cannot be written, reports the error and does not change the verdict. With `for_tips`, names the commands
+/// that take the trace.
 pub(crate) fn write_run_files(
     judged: &mut CheckResult,
     run: &dyn Run,
     about: About<'_>,
-    invocation: &Invocation,
+    for_tips: Option<&Invocation>,
     run_files: &RunFiles,
     screen: &mut Screen,
 ) -> Result<(), Misuse> {
@@ -165,8 +166,10 @@ pub(crate) fn write_run_files(
         Err(error) => screen.report_write_error(&error),
     }
     if let Some(file) = &judged.trace {
-        let real = invocation.programs_of(&run.head().scenario);
         screen.say(&format!("Trace: {} (a recording of this run)\n", shown(file)))?;
+    }
+    if let Some((file, invocation)) = judged.trace.as_ref().zip(for_tips) {
+        let real = invocation.programs_of(&run.head().scenario);
         screen.prose(&format!("To replay it: leaselab replay {}{real}\n", quoted(file)))?;
         if run.head().verdict != Claim::Holds {
             screen.prose(&format!("To shrink it: leaselab shrink {}{real}\n", quoted(file)))?;

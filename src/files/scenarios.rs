@@ -1,7 +1,6 @@
 //! Reads the scenarios that a command is given, and prints the warnings about them.
 
-use crate::files::destination::Destination;
-use harness::internal::input::selection::{Kind, left_out, load_file, read, remarks};
+use harness::internal::input::selection::{Kind, left_out, read, remarks};
 use harness::internal::misuse::Misuse;
 use reports::scope::Skipped;
 use scenarios::Scenario;
@@ -48,13 +47,4 @@ pub(crate) fn runnable(
         }
     }
     Ok((runnable, left_out))
-}
-
-/// Returns the file of a scenario as a destination. Fails if someone has edited it since it was read.
-pub(crate) fn file_to_rewrite(scenario: &Scenario) -> Result<Destination, Misuse> {
-    let (file, path) = (&scenario.file, Path::new(&scenario.file));
-    if load_file(path)?.text != scenario.text {
-        return Err(Misuse::new(format_args!("{file}: expected the text that was searched, found an edit. Try again")));
-    }
-    Destination::replacing(path)
 }

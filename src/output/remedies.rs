@@ -1,11 +1,10 @@
-//! Prints why a run went wrong, what an operator can do, and what the software would have to change.
+//! Says why a run went wrong, what an operator can do, and what the software would have to change.
 
-use crate::arguments::Detail;
 use crate::terminal::interrupt::may_go_on;
-use crate::terminal::screen::Screen;
-use harness::internal::misuse::Misuse;
-use remedies::{NOT_TESTED, Remedies, Remedy, UsersFile, WHAT_TO_DO, WHY, general_advice};
+use harness::internal::describe::layout::Paragraph;
+use remedies::{NOT_TESTED, Remedies, Remedy, UsersFile, general_advice};
 use reports::account::{Account, Advice, Severity};
+use scenarios::Trace;
 use scenarios::cause::Effort;
 use scenarios::origin::is_own;
 use scenarios::{Run, Scenario, Verdict};
@@ -23,74 +22,60 @@ pub(crate) fn search_cause(
     is_wanted.then(|| Remedies::search(run, account, file, effort, is_for_page)).filter(|_| may_go_on())
 }
 
-/// Prints what helps against the result of a run, in paragraphs that each end with an empty line. `longer` is the command
-/// that looks longer for its cause, if there is one.
-pub(crate) fn print_advice(
-    run: &dyn Run,
+/// Returns the cause of a run's result, and what helps against it. `longer` is the command that looks longer for the cause,
+/// if there is one.
+pub(crate) fn explanation(
+    head: &Trace,
     account: &Account,
     (searched, longer): (Option<&Remedies>, Option<&str>),
-    detail: Detail,
-    screen: &mut Screen,
-) -> Result<(), Misuse> {
-    let scenario = &run.head().scenario;
+    is_verbose: bool,
+) -> Vec<Paragraph> {
+    let flaw = account.ballot.as_ref().map(|ballot| &ballot.flaw);
+    let mut advice = general_advice(head, account, searched.unwrap_or(&Remedies::default()));
+    advice.retain(|it| is_verbose || account.is_incident || !it.is_for_afterwards);
     let Some(remedies) = searched else {
-        if let Some(ballot) = &account.ballot {
-            paragraph(WHY, &ballot.flaw, screen)?;
-        }
-        let advice = general_advice(run.head(), account, &Remedies::default());
-        if advice.is_empty()
-            && let Some(text) = without_search(scenario, account)
-        {
-            paragraph(WHAT_TO_DO, text, screen)?;
-        }
-        return print_untested(&advice, true, screen);
+        let next = without_search(&head.scenario, account, is_verbose).filter(|_| advice.is_empty());
+        let first = flaw.map(|it| Paragraph::of_cause(it)).into_iter().chain(next.map(Paragraph::of_advice));
+        return first.chain(untested(&advice, true, is_verbose)).collect();
     };
-
-    let (mut fixes, own): (Vec<_>, Vec<_>) =
-        remedies.helpful.iter().partition(|remedy| remedies.is_for_developers(remedy));
-    let mut why = remedies.why(scenario);
+    let (fixes, own): (Vec<_>, Vec<_>) = remedies.helpful.iter().partition(|remedy| remedies.is_for_developers(remedy));
+    let mut why = remedies.why(&head.scenario);
     // The text of a weak point that was proved to be the cause says how the ballot has failed.
-    if let Some(ballot) =
-        account.ballot.as_ref().filter(|_| remedies.cause.is_none() || remedies.weak_points().is_empty())
-    {
-        why = format!("{} {why}", ballot.flaw);
+    if let Some(flaw) = flaw.filter(|_| remedies.cause.is_none() || remedies.weak_points().is_empty()) {
+        why = format!("{flaw} {why}");
     }
-    if remedies.cause.is_none() && remedies.weak_points().is_empty() {
-        fixes.clear();
-        why.extend(
-            longer
-                .filter(|_| account.broken_assumption.is_none())
-                .filter(|_| account.lease_wait.as_ref().is_none_or(|wait| !wait.exceeds_limit))
-                .map(|command| format!("\nTo look longer for the cause: {command}")),
-        );
-    }
-    paragraph(WHY, &why, screen)?;
+    let is_traced = remedies.cause.is_some() || !remedies.weak_points().is_empty();
+    let is_explained =
+        account.broken_assumption.is_some() || account.lease_wait.as_ref().is_some_and(|it| it.exceeds_limit);
+    why.extend(
+        longer.filter(|_| !is_traced && !is_explained).map(|it| format!("\nTo look longer for the cause: {it}")),
+    );
+
     let with_evidence = |remedy: &Remedy| {
-        let gate = remedies.gate_of(remedy).map_or(String::new(), |gate| format!(" {gate}"));
+        let gate = remedies.gate_of(remedy);
+        let evidence = (is_verbose || gate.is_none()).then(|| remedies.evidence(remedy));
         let command = remedies.gate_command(remedy).map_or(String::new(), |it| format!("\nTo confirm it: {it}"));
-        format!("{} {}{gate}{command}", remedy.text, remedies.evidence(remedy))
+        [remedy.text.clone()].into_iter().chain(evidence).chain(gate).collect::<Vec<_>>().join(" ") + &command
     };
-    for remedy in &own {
-        paragraph(WHAT_TO_DO, &with_evidence(remedy), screen)?;
+    let mut all = vec![Paragraph::of_cause(&why)];
+    all.extend(own.iter().map(|remedy| Paragraph::of_advice(&with_evidence(remedy))));
+    if advice.iter().all(|advice| advice.is_for_afterwards) {
+        all.extend(remedies.last_resort(account).map(|text| Paragraph::of_advice(&text)));
     }
-    let advice = general_advice(run.head(), account, remedies);
-    if advice.iter().all(|advice| advice.is_for_afterwards)
-        && let Some(text) = remedies.last_resort(account)
-    {
-        paragraph(WHAT_TO_DO, &text, screen)?;
-    }
-    print_untested(&advice, own.is_empty(), screen)?;
-    for fix in fixes {
+    all.extend(untested(&advice, own.is_empty(), is_verbose));
+    for fix in fixes.into_iter().filter(|_| is_traced && is_verbose) {
         // Without a cause, the text itself says which fixes were tested.
-        let text = if detail.verbose && remedies.cause.is_some() { with_evidence(fix) } else { fix.text.clone() };
-        paragraph(&fix.title, &text, screen)?;
+        all.push(Paragraph::new(
+            &fix.title,
+            &if remedies.cause.is_some() { with_evidence(fix) } else { fix.text.clone() },
+        ));
     }
-    if detail.verbose && !remedies.weak_points().is_empty() {
+    if is_verbose && !remedies.weak_points().is_empty() {
         let names = remedies.weak_points().iter().map(|point| point.behaviour).collect::<Vec<_>>().join(", ");
         let text = format!("leaselab calls them {names}. `leaselab explain NAME` describes one.");
-        paragraph("The names of the known bugs", &text, screen)?;
+        all.push(Paragraph::new("The names of the known bugs", &text));
     }
-    Ok(())
+    all
 }
 
 /// Whether the cause of a violation is worth its further runs: that of a split brain, or of any violation in a user's
@@ -101,7 +86,7 @@ fn is_worth_runs(scenario: &Scenario, account: &Account) -> bool {
 }
 
 /// Says what to do about a run that has no advice, and whose cause was not looked for. `None`: there is nothing to say.
-fn without_search(scenario: &Scenario, account: &Account) -> Option<&'static str> {
+fn without_search(scenario: &Scenario, account: &Account, is_verbose: bool) -> Option<&'static str> {
     if scenario.external.is_some() {
         return None;
     }
@@ -114,37 +99,33 @@ fn without_search(scenario: &Scenario, account: &Account) -> Option<&'static str
         Verdict::Violated(_) if !is_worth_runs(scenario, account) => {
             Some("Add `--report FILE` for an HTML report that looks for a cause and a fix.")
         }
-        Verdict::Holds if account.finding.severity == Severity::Warning && !account.downtimes.is_empty() => {
+        Verdict::Holds
+            if is_verbose && account.finding.severity == Severity::Warning && !account.downtimes.is_empty() =>
+        {
             Some("If you cannot accept this downtime, `leaselab what-if` shows whether other settings shorten it.")
         }
         _ => None,
     }
 }
 
-/// Prints advice that no run has tested, with its procedures. `is_first`: whether no other advice stands before it.
-fn print_untested(all: &[Advice], is_first: bool, screen: &mut Screen) -> Result<(), Misuse> {
+/// Words advice that no run has tested, with its procedures. `is_first`: whether no other advice stands before it.
+fn untested(all: &[Advice], is_first: bool, is_verbose: bool) -> Vec<Paragraph> {
+    let mut paragraphs = Vec::new();
     for (index, advice) in all.iter().enumerate() {
         let mut text = advice.text.clone();
         if index == 0 {
-            text += " ";
             let is_alone = all[1..].iter().all(|further| further.is_for_afterwards);
-            text += if is_alone { NOT_TESTED } else { "This and the following advice were not tested on this run." };
+            text += " ";
+            text += if is_alone { NOT_TESTED } else { "This and the following advice were not tested." };
         }
-        if let Some(command) = advice.command() {
+        if let Some(command) = advice.command().filter(|_| is_verbose) {
             text += &format!("\nTo see an example that follows this advice: {command}");
         }
-        if index == 0 && is_first && !advice.is_for_afterwards {
-            paragraph(WHAT_TO_DO, &format!("{}. {text}", advice.title), screen)?;
-        } else {
-            paragraph(advice.title, &text, screen)?;
-        }
-        for procedure in &advice.procedures {
-            screen.say(&(procedure.text() + "\n"))?;
-        }
+        paragraphs.push(match index == 0 && is_first && !advice.is_for_afterwards {
+            true => Paragraph::of_advice(&format!("{}. {text}", advice.title)),
+            false => Paragraph::new(advice.title, &text),
+        });
+        paragraphs.extend(advice.procedures.iter().map(|procedure| Paragraph::Verbatim(procedure.text())));
     }
-    Ok(())
-}
-
-fn paragraph(title: &str, text: &str, screen: &mut Screen) -> Result<(), Misuse> {
-    screen.titled(title, &format!("{text}\n\n"))
+    paragraphs
 }

@@ -229,3 +229,10 @@ pub(crate) fn is_renewal() -> bool {
 pub(crate) fn cores() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
+
+/// Whether this is the line of a verdict, which is never wrapped.
+pub(crate) fn is_verdict_line(line: &str) -> bool {
+    let after_profile =
+        line.split_once(" (").filter(|(name, _)| !name.contains(' ')).and_then(|(_, rest)| rest.split_once(')'));
+    after_profile.is_some_and(|(_, rest)| rest.starts_with(": ") || rest.starts_with(", seed "))
+}

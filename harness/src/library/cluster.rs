@@ -24,7 +24,12 @@ use std::time::Duration;
 pub struct Cluster<'a> {
     run: DrivenRun<'a>,
     seed: u64,
+    /// The time and the actions of the run when the test last tried to advance it, and how often it has tried then.
+    standstill: ((Instant, u64), u32),
 }
+
+/// So many calls in a row may advance nothing.
+const STANDSTILL_MAX: u32 = 10_000;
 
 /// An acquire or a release that was sent. Ask its [`Cluster`] for the [`reply`](Cluster::reply).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -36,7 +41,7 @@ pub struct Request {
 
 impl<'a> Cluster<'a> {
     pub(super) fn new(run: DrivenRun<'a>, seed: u64) -> Cluster<'a> {
-        Cluster { run, seed }
+        Cluster { run, seed, standstill: ((Instant::START, 0), 0) }
     }
 
     pub(super) fn into_run(self) -> DrivenRun<'a> {
@@ -71,9 +76,11 @@ impl Cluster<'_> {
 
 /// # Advance time
 impl Cluster<'_> {
-    /// Lets the next thing happen, such as the end of one I/O. Returns false if the scenario has ended.
+    /// Lets the next thing happen, such as the end of one I/O. Returns false if the scenario has ended. A loop that
+    /// ignores that gets an error soon after.
     #[track_caller]
     pub fn step(&mut self) -> Result<bool, Error> {
+        self.refuse_standstill()?;
         match self.run.driver.step(Instant::NEVER) {
             Err(Halt::Ended) if self.run.driver.run().verdict == Some(Verdict::Holds) => Ok(false),
             Err(halt) => Err(self.error(&halt)),
@@ -84,6 +91,7 @@ impl Cluster<'_> {
     /// Lets this much time pass.
     #[track_caller]
     pub fn run_for(&mut self, time: Duration) -> Result<(), Error> {
+        self.refuse_standstill()?;
         let end = self.after(time);
         while self.step_until(end)? {}
         Ok(())
@@ -92,6 +100,7 @@ impl Cluster<'_> {
     /// Advances step by step until `is_reached` returns true. Fails if that takes longer than `limit`, counted from now.
     #[track_caller]
     pub fn run_until(&mut self, limit: Duration, mut is_reached: impl FnMut(&View<'_>) -> bool) -> Result<(), Error> {
+        self.refuse_standstill()?;
         let (end, mut has_time) = (self.after(limit), true);
         while !is_reached(&self.view()) {
             if !has_time {
@@ -108,6 +117,7 @@ impl Cluster<'_> {
     /// Runs the rest of the scenario, as `leaselab simulate` does. Its recovery phase also undoes the faults of the test.
     #[track_caller]
     pub fn run_to_end(&mut self) -> Result<(), Error> {
+        self.refuse_standstill()?;
         let result = self.run.driver.finish();
         self.checked(result)
     }
@@ -205,6 +215,18 @@ impl Cluster<'_> {
     #[track_caller]
     fn host(&self, name: &str) -> Result<Host, Error> {
         known(view::host_named(self.run.driver.run().world.setup(), name))
+    }
+
+    /// Ends a loop of the test that the scenario's duration cannot end, because no time passes in it.
+    #[track_caller]
+    fn refuse_standstill(&mut self) -> Result<(), Error> {
+        let (now, (before, calls)) = ((self.run.driver.clock(), self.run.driver.run().actions), self.standstill);
+        self.standstill = (now, if now == before { calls + 1 } else { 0 });
+        match self.run.driver.run().verdict {
+            _ if calls < STANDSTILL_MAX || now != before => Ok(()),
+            Some(_) => Err(self.error(&Halt::Ended)),
+            None => Err(Error::mistake("expected time to pass, found thousands of calls at one moment")),
+        }
     }
 
     fn after(&self, time: Duration) -> Instant {

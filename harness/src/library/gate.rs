@@ -82,7 +82,7 @@ impl Gate {
     }
 
     /// Adds an invariant of your own, which each simulated run checks as [`Sim::invariant`](crate::Sim::invariant) describes.
-    /// A violation makes the gate red under this name. Its trace is [shrunk](Report::shrunk), and written to `target/leaselab`.
+    /// A violation makes the gate red under this name. Its trace is [shrunk](Report::shrunk), and written to `leaselab` in Cargo's target directory.
     ///
     /// Such a trace is a regression test for a gate that has the invariant of the same name. Any other gate calls it undecided.
     /// Model checking does not check your invariants, and the report says so.

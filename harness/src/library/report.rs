@@ -1,6 +1,6 @@
 //! The result of a gate or a model check, for a test.
 
-use super::kept;
+use super::kept::Kept;
 use super::source::Given;
 use crate::internal::gate::findings::Findings;
 use reports::outcome;
@@ -31,16 +31,21 @@ impl Report {
         let mut wrong = findings.checked.iter().filter(|check| check.is_wrong()).collect::<Vec<_>>();
         wrong.sort_by_key(|check| (check.is_stale(), outcome::worst_first(&check.judged)));
         let (mut failures, mut shrunk) = (Vec::new(), None);
-        let trace = wrong.first().and_then(|worst| worst.trace(&|| true));
+        let trace = wrong.first().and_then(|worst| {
+            worst.trace(&|| true).map(|trace| if worst.retested.is_none() { trace.judged_by_seed() } else { trace })
+        });
         let is_of_user = wrong.first().is_some_and(|worst| has_user_failure(&worst.judged));
         if let [worst, others @ ..] = &wrong[..] {
-            let mut text = worst.failure(&|| true);
-            if let Some(trace) = trace.as_ref().filter(|_| is_of_user && worst.retested.is_none()) {
-                let files;
-                (shrunk, files) = kept::shrink_and_write(trace);
-                text += &files;
-            }
-            failures.push(text);
+            failures.push(match trace.as_ref().filter(|_| is_of_user && worst.retested.is_none()).map(Kept::of) {
+                Some(kept) => {
+                    let mut layout =
+                        worst.layout(kept.account().as_ref().or_else(|| worst.account(&|| true)), false, &|| true);
+                    layout.notes += &kept.files;
+                    shrunk = kept.shrunk;
+                    layout.to_string()
+                }
+                None => worst.failure(&|| true),
+            });
             failures.extend(
                 others.iter().map(|check| format!("{}Again: {}\n", outcome::line(&check.judged), check.again())),
             );
@@ -103,7 +108,8 @@ impl Report {
     }
 
     /// Returns a short run with the same violation as [`Report::trace`], if a simulated run has violated an invariant of yours.
-    /// Its timing stays within the fault model, but may lie outside the scenario's ranges.
+    /// It is the run of a seed in a smaller scenario, which the trace contains. If the original run holds under `hardened`, so
+    /// does this one.
     ///
     /// To keep it as a regression test, write its text to a file, and give that to a gate with the same invariant:
     ///
@@ -113,10 +119,12 @@ impl Report {
     ///
     /// let is_unused = |view: &View| view.owners("R1").is_empty();
     /// let report = Gate::new(["cluster = { hosts = 2 }"]).invariant("unused", is_unused).quick().run()?;
-    /// std::fs::write("target/leaselab/unused.trace", report.shrunk().unwrap().to_string()).unwrap();
+    /// let file = std::env::temp_dir().join(format!("unused-{}.trace", std::process::id()));
+    /// std::fs::write(&file, report.shrunk().unwrap().to_string()).unwrap();
     ///
-    /// let again = Gate::new(["target/leaselab/unused.trace"]).invariant("unused", is_unused).run()?;
+    /// let again = Gate::new([&file]).invariant("unused", is_unused).run()?;
     /// assert!(!again.is_green());
+    /// # std::fs::remove_file(file).unwrap();
     /// # Ok::<(), leaselab::Error>(())
     /// ```
     pub fn shrunk(&self) -> Option<&Trace> {

@@ -1,9 +1,11 @@
 //! A simulation that a test drives.
 
 use super::error::FailedRun;
+use super::kept::Kept;
 use super::source::Given;
-use super::{Cluster, Error, Source, kept};
+use super::{Cluster, Error, Source};
 use crate::View;
+use crate::internal::describe::layout::Layout;
 use crate::internal::describe::run::engine_of;
 use crate::internal::describe::run::refresh_story;
 use crate::internal::input::selection::{self, Kind};
@@ -134,10 +136,31 @@ impl Sim {
     /// # Errors
     ///
     /// If the scenario, a setting or the name of an invariant is invalid. And at the first run in which an invariant is violated, or
-    /// `test` panics or returns an error. The trace of that run is written to the folder `target/leaselab`, and for a violation a
+    /// `test` panics or returns an error. The trace of that run is written to `leaselab` in Cargo's target directory, and for a violation a
     /// shrunk one, too. Finally, if each run has reached the end of the scenario, and one of its events has happened in none.
     pub fn run(&self, mut test: impl FnMut(&mut Cluster<'_>) -> Result<(), Error>) -> Result<(), Error> {
         self.run_dyn(&mut test).map(drop)
+    }
+
+    /// Like [`run`](Sim::run), for a test that passes errors of its own on with `?`.
+    ///
+    /// ```
+    /// # use leaselab_harness as leaselab;
+    /// let result = leaselab::Sim::new("power-loss").without_trace_files().try_run(|cluster| {
+    ///     cluster.run_for(std::time::Duration::from_secs("a minute".parse()?))?;
+    ///     Ok(())
+    /// });
+    /// assert!(result.unwrap_err().to_string().contains("invalid digit"));
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// As `run`.
+    pub fn try_run(
+        &self,
+        mut test: impl FnMut(&mut Cluster<'_>) -> Result<(), Box<dyn std::error::Error>>,
+    ) -> Result<(), Error> {
+        self.run(|cluster| test(cluster).map_err(|error| Error::of_misuse(Misuse::new(error))))
     }
 
     /// Like [`run`](Sim::run), and returns what the runs did not test or use: a random fault that was never drawn, a setting
@@ -178,7 +201,8 @@ impl Sim {
                         return None;
                     }
                 };
-                Some((run.trace(&verdict), verdict))
+                let trace = run.trace(&verdict);
+                Some((if run.driver.has_orders() { trace } else { trace.judged_by_seed() }, verdict))
             });
             if let Some((trace, verdict)) = failure {
                 return Err(Error::of_run(super::with_own_stack(|| self.describe(trace, &verdict, &scenario))));
@@ -226,19 +250,24 @@ impl Sim {
     fn describe(&self, mut trace: Trace, verdict: &Verdict, scenario: &Scenario) -> FailedRun {
         refresh_story(&mut trace);
         let account = Account::of_run(&trace, &|| true).expect("the lines of a trace are in memory");
-        let mut text = account.text_with(&engine_of(&trace));
         // The trace can only state that the test has led there.
-        if verdict.is_own_failure() && trace.lacks_code() {
-            text = format!("{OWN_FAILURE}. This is a bug in leaselab: {}\n", shown(&verdict.to_string()));
+        let is_only_stated = verdict.is_own_failure() && trace.lacks_code();
+        let kept = (self.keeps_traces && trace.actions > 0).then(|| {
+            trace.scenario = with_invariants(trace.scenario.clone(), invariants(scenario));
+            Kept::of(&trace)
+        });
+        let mut layout =
+            Layout::of_run(&kept.as_ref().and_then(Kept::account).unwrap_or(account), &engine_of(&trace), false);
+        if is_only_stated {
+            let headline = format!("{OWN_FAILURE}. This is a bug in leaselab: {}", shown(&verdict.to_string()));
+            layout = Layout { headline, ..Layout::default() };
         }
-        let mut shrunk = None;
-        if self.keeps_traces && trace.actions > 0 {
-            trace.scenario = with_invariants(trace.scenario, invariants(scenario));
-            let files;
-            (shrunk, files) = kept::shrink_and_write(&trace);
-            text += &files;
-        }
-        text += &format!("Again: this test with .seed({})", trace.seed);
+        layout.commands = format!("Again: this test with .seed({})", trace.seed);
+        let shrunk = kept.and_then(|kept| {
+            layout.notes = kept.files;
+            kept.shrunk
+        });
+        let text = layout.to_string();
         let invariant = match verdict {
             Verdict::Violated(violation) => Some(violation.property.id()),
             _ => verdict.user_failure().and_then(|failure| failure.invariant()),

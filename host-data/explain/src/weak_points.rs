@@ -249,8 +249,9 @@ pub fn newcomer(shared: WeakPoint) -> WeakPoint {
         flaw: "Waits only for the watchdog timeout if it has not seen an owner renew since it joined, although the owner \
                counts as dead only 8 io_timeouts later",
         scenario: "newcomer-no-fault",
-        advice: "Keep the io_timeout below half of the watchdog timeout. After a host joins, let it request no lease until \
-                 `sanlock client host_status` lists it on every joined host, itself included.",
+        advice: "Keep the io_timeout below half of the watchdog timeout; never change either host by host. After a host joins, \
+                 let it request no lease until `sanlock client host_status` lists it on every joined host, itself included. \
+                 No fixed wait replaces that.",
         ..shared
     }
 }

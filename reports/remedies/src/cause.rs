@@ -80,6 +80,8 @@ pub(crate) fn of_shared_mode() -> Cause {
 pub(crate) fn of_long_outage(scenario: &Scenario, account: &Account, is_total: bool) -> Option<Cause> {
     let Verdict::Violated(violation) = &account.verdict else { return None };
     let limit = scenario.forbidden().downtime_micros_max.filter(|_| violation.symptom == Symptom::ForbiddenDowntime)?;
+    // The spans do not say which storage was away.
+    (scenario.storages.len() == 1).then_some(())?;
     let outages = || account.spans.iter().filter(|span| span.state == State::NoStorage);
     let is_shared = |span: &&Span| {
         let covers =
@@ -93,7 +95,8 @@ pub(crate) fn of_long_outage(scenario: &Scenario, account: &Account, is_total: b
             .filter(|it| if is_total { is_shared(it) } else { it.to != Instant::NEVER });
         own.map(move |span| span.to.min(down.to).min(violation.at).0.saturating_sub(span.from.max(down.from).0))
     });
-    (without_storage.sum::<u64>() + SECOND > limit && limit > 0).then(|| {
+    let micros = without_storage.sum::<u64>();
+    (micros > 0 && micros + SECOND > limit && limit > 0).then(|| {
         let text = format!(
             "The storage was away for more than the {} s of downtime that the scenario allows.",
             limit as f64 / 1e6

@@ -4,6 +4,7 @@
 
 use model::setup::{Device, Host, HostSetup, Setup};
 use reports::account::Names;
+use std::collections::BTreeSet;
 
 /// The largest number of hosts in a sentence.
 const NAMED_MAX: usize = 4;
@@ -33,12 +34,20 @@ impl Setting {
         }
     }
 
-    /// Formats the value of the setting on a host. Of several lockspaces, the first one counts.
+    /// Formats the value of the setting on a host. Of several host ids, the first one counts.
     pub fn value(self, host: &HostSetup) -> String {
         let (member, parameters) = (host.memberships.first(), &host.config.parameters);
         let timeout = parameters.watchdog_fire_timeout;
         match self {
-            Setting::IoTimeout => member.map_or("unset".to_owned(), |member| format!("{} s", member.io_timeout)),
+            Setting::IoTimeout => {
+                let all = host.memberships.iter().map(|it| it.io_timeout).collect::<BTreeSet<_>>();
+                let values = all.iter().map(|seconds| format!("{seconds} s")).collect::<Vec<_>>().join(" or ");
+                match all.len() {
+                    0 => "unset".to_owned(),
+                    1 => values,
+                    _ => values + " (by lockspace)",
+                }
+            }
             Setting::HostId => member.map_or("unset".to_owned(), |member| member.host_id.to_string()),
             Setting::KillGrace => format!("{} s", parameters.kill_grace),
             Setting::Drift => format!("{} ppm", host.drift_ppm),

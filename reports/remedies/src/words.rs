@@ -12,7 +12,7 @@ pub const WHY: &str = "Why it happened";
 /// The title of the advice for an operator.
 pub const WHAT_TO_DO: &str = "What to do";
 /// The sentence that follows an advice without a proof.
-pub const NOT_TESTED: &str = "This advice was not tested on this run.";
+pub const NOT_TESTED: &str = "This advice was not tested.";
 
 impl Remedies {
     /// Says why the violation happened, as far as further runs have shown that.
@@ -49,6 +49,12 @@ impl Remedies {
             None if self.is_searched => "leaselab could not trace this to one setting or to one known bug.".to_owned(),
             None => "leaselab did not look for the cause of this run.".to_owned(),
         };
+        let is_about_timeouts = self.fix.is_none() && !self.tried.is_empty();
+        text.extend(
+            scenarios::timeouts::unchanged_lockspaces(scenario)
+                .filter(|_| is_about_timeouts)
+                .map(|it| format!(" {it}")),
+        );
         if scenario.beyond {
             text += " The scenario allows a failure that leases are not designed to survive.";
         }
@@ -106,8 +112,8 @@ impl Remedies {
         let runs = format!("{runs} gate run{}", if *runs == 1 { "" } else { "s" });
         let text = match (failure, settings.as_ref().filter(|_| command.is_none())) {
             (Some(failure), _) => format!("But that is not enough to pass the gate: {}.", shown(failure)),
-            (None, Some(settings)) => format!("leaselab also tried `--set {settings}` in {runs}; none failed."),
-            (None, None) => format!("leaselab also tried it in {runs}; none failed."),
+            (None, Some(settings)) => format!("`--set {settings}` passed {runs}."),
+            (None, None) => format!("This passed {runs}."),
         };
         Some(text + if *may_be_chance { " This failure is rare, so that may be chance." } else { "" })
     }

@@ -23,6 +23,14 @@ pub(super) struct Followed<S> {
 }
 
 impl Violated<'_> {
+    /// Whether a trace has other actions up to its violation than the run of its seed, as a shrunk one has.
+    pub(super) fn leaves_its_seed(&self, case: &Case<'_>, violated_at: Instant) -> bool {
+        let mut goes_on = |now| now <= violated_at;
+        self.run.is_some()
+            && case.scenario.external.is_none()
+            && RunRequest::of(case).go_on(&mut goes_on).past_violation(self.actions, self.digest).is_none()
+    }
+
     /// Runs the run again and further, up to `until`. `None` if that is impossible, or if `go_on` has returned false
     /// before the violation.
     pub(super) fn follow<S: Sink>(

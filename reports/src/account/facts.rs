@@ -44,6 +44,8 @@ pub(crate) enum Kind {
     Won(u64),
     /// The process of a machine started while another host had one.
     SecondCopy,
+    /// That process received the memory of the other.
+    Migrated,
     MachineRuns,
     MachinePaused,
     /// A machine stopped after a signal from sanlock.

@@ -66,6 +66,7 @@ impl Account {
             self.finding = outage::finding(
                 case,
                 &RunRecord {
+                    is_minimal: false,
                     odd_ios: Vec::new(),
                     requests: Vec::new(),
                     total_outages: Default::default(),

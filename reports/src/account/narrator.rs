@@ -180,6 +180,10 @@ impl Narrator {
             Action::RestartWdmd { .. } if self.lvm.is_none() => {
                 fault(format!("The watchdog daemon was restarted on {}", who()))
             }
+            Action::ReceiveMemory { process, from, .. } => {
+                let text = format!("{:#} migrated from {} to {}", names.program(*process), names.host(*from), who());
+                Fact::new(Kind::Migrated, text).with_subject(names.machine(*process))
+            }
             Action::ForgetKeys { .. } => fault("The storage forgot its persistent reservation".to_owned()),
             Action::StepWallClock { .. } => {
                 Fact::new(Kind::MinorFault, format!("The time of day was changed on {}", who()))
@@ -416,8 +420,13 @@ impl Narrator {
                 let how = if *mode == Mode::Shared { " in shared mode" } else { "" };
                 // If the host's last ballot was for this version, add why it took the lease for available.
                 let reason = self.reasons.get(&host).filter(|(version, _)| *version == lver.0);
-                lease_fact(Kind::Granted, "acquired", resource, how)
-                    .with_detail(reason.map_or("", |(_, reason)| takeover_sentence(*reason)))
+                let detail = match (reason, twin_of(host, *resource, names.0)) {
+                    (Some((_, TakeoverReason::MyEarlierLife | TakeoverReason::Mine)), Some(twin)) => {
+                        format!("The disk named its host id as the owner, but {} has the same id.", names.host(twin))
+                    }
+                    _ => reason.map_or("", |(_, reason)| takeover_sentence(*reason)).to_owned(),
+                };
+                lease_fact(Kind::Granted, "acquired", resource, how).with_detail(detail)
             }
             Event::UseChanges { resource, mode: Mode::Shared, .. } => {
                 lease_fact(Kind::Command, "began to share", resource, "")
@@ -607,6 +616,15 @@ fn manager_fact(report: HostReport, host: &Phrase) -> Fact {
         HostReport::Restarted => (Kind::Manager, "was restarted".to_owned()),
     };
     Fact { report: Some(report), ..Fact::new(kind, format!("The manager {did}")) }
+}
+
+/// Returns another host that has the same host id in the lockspace of a lease.
+fn twin_of(host: Host, lease: ResourceIx, setup: &Setup) -> Option<Host> {
+    let id = |host: &Host| {
+        let mut memberships = setup.hosts[usize::from(host.0)].memberships.iter();
+        memberships.find(|it| it.lockspace == setup.resource(lease).lockspace).map(|it| it.host_id)
+    };
+    (0..setup.hosts.len()).map(|index| Host(index as u8)).find(|other| *other != host && id(other) == id(&host))
 }
 
 /// Says why a host took a lease that named another owner. Empty if the lease was free, released, or already this

@@ -71,6 +71,8 @@ pub(super) struct RunRecord {
     pub(super) end: Instant,
     /// When the test of the recovery began. `None`: the run has no such test, or has ended before it.
     pub(super) healed_at: Option<Instant>,
+    /// Whether the run is shrunk, or the path of a search. Its violation then needs each of its faults.
+    pub(super) is_minimal: bool,
 }
 
 impl<'a> Observer<'a> {
@@ -143,6 +145,7 @@ impl<'a> Observer<'a> {
             total_outages: self.total_outages,
             end: end.max(self.now),
             healed_at: self.healed_at,
+            is_minimal: false,
         }
     }
 

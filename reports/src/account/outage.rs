@@ -69,6 +69,8 @@ pub(super) fn finding(case: &Case<'_>, record: &RunRecord) -> Finding {
         // The finding about a volume may get another headline.
         losses.retain(|loss| *loss != worst || !case.setup.lvm.is_empty());
         (Severity::Warning, "Outage", format!("{} in this run. {worst}", no_worse(case.wanted)))
+    } else if scenarios::acceptance::counts_lesser(case.scenario) {
+        (Severity::Good, "No split brain", format!("{} in this run", no_worse(case.wanted)))
     } else {
         (Severity::Good, "No violation", format!("{} in this run", crate::outcome::nothing_broken(case.wanted)))
     };

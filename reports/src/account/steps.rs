@@ -154,7 +154,7 @@ fn relevance_points(fact: &Fact, focus: &Focus<'_>) -> i64 {
         (Kind::Repaired | Kind::Command | Kind::Pool, _) => 6,
         (Kind::Released | Kind::Message | Kind::Signalled, _) => 4,
         (Kind::Asked | Kind::Refused | Kind::MinorFault, _) => 3,
-        (Kind::Won(_) | Kind::Ballot(_) | Kind::SecondCopy, _) => 0,
+        (Kind::Won(_) | Kind::Ballot(_) | Kind::SecondCopy | Kind::Migrated, _) => 0,
         (Kind::Joined, _) => 1,
         (Kind::Hazard(_), property) if property.is_none_or(super::lvm::is_about_volumes) => 13,
         (Kind::Hazard(_), _) => 6,

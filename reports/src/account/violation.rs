@@ -41,12 +41,9 @@ pub(super) fn assertion(case: &Case<'_>, record: &RunRecord, at: Instant, what: 
     }
     let (time, engine) = (record.clock.time(at), super::engine(case));
     let (kind, step, headline, lead) = match case.scenario.external {
-        _ if verdict.user_failure().is_some() => (
-            "Test failed",
-            "The user's code ended the run",
-            format!("T{}", &why[1..]),
-            vec![format!("That was at {time}.")],
-        ),
+        _ if verdict.user_failure().is_some() => {
+            ("Test failed", "The user's code ended the run", format!("T{}", &why[1..]), Vec::new())
+        }
         _ if verdict.is_own_failure() => (
             "Failure of leaselab",
             "leaselab stopped the run",
@@ -77,8 +74,20 @@ pub(super) fn assertion(case: &Case<'_>, record: &RunRecord, at: Instant, what: 
         subject: None,
         overlap: None,
     };
+    let hosts = (0..case.setup.hosts.len()).map(|index| Host(index as u8));
+    finding.steps.extend(hosts.filter_map(|host| way::hanging_io(record, host, at, Names(&case.setup))));
     add_faults(&mut finding, &record.facts, at, None);
+    finding.lead.extend(of_recovery_test(record, at));
     finding
+}
+
+/// Says that a failure at `at` came during the test of the recovery. `None`: it came earlier.
+fn of_recovery_test(record: &RunRecord, at: Instant) -> Option<String> {
+    Some(format!(
+        "This was found after the scenario's end at {}. leaselab then repairs all faults, and may take one host away, to \
+         test whether the cluster recovers. To leave that test out, set heal = false under [run].",
+        record.clock.time(record.healed_at.filter(|healed_at| *healed_at <= at)?)
+    ))
 }
 
 /// Returns the finding of a run that violated a property: headline, lead, and the steps that led to the violation.
@@ -136,13 +145,7 @@ pub(super) fn finding(
     if let (Symptom::WrongDowntime, Some(Subject::Machine(vm))) = (violation.symptom, finding.subject) {
         finding.lead.extend(case.explain_window(usize::from(vm.0)));
     }
-    if let Some(healed_at) = record.healed_at.filter(|healed_at| *healed_at <= at) {
-        finding.lead.push(format!(
-            "This was found after the scenario's end at {}. leaselab then repairs all faults, and may take one host \
-             away, to test whether the cluster recovers. To leave that test out, set heal = false under [run].",
-            record.clock.time(healed_at)
-        ));
-    }
+    finding.lead.extend(of_recovery_test(record, at));
     if matches!(violation.symptom, Symptom::LeaseStaysBlocked | Symptom::ClusterStaysBlocked)
         && case.scenario.latency.high >= SLOW
     {
@@ -261,14 +264,14 @@ impl Draft<'_> {
         let Draft { mut finding, record, first, moment, end, lead, harm, causes: chosen, .. } = self;
         finding.lead.insert(0, format!("{lead} {harm}").trim_end().to_owned());
         let (at, steps) = (moment.at, failure.steps(&record.facts));
-        if failure.spans_a_rejoin() {
-            let is_rejoin = |fact: &&Fact| fact.kind == Kind::Rejoined && fact.host == moment.host && fact.at <= at;
+        if let host @ Some(_) = failure.rejoined_host() {
+            let is_rejoin = |fact: &&Fact| fact.kind == Kind::Rejoined && fact.host == host && fact.at <= at;
             finding.steps.extend(record.facts.iter().rfind(is_rejoin).cloned());
         }
         finding.steps.extend([moment].into_iter().chain(first).chain(end).chain(steps));
         finding.steps.extend(chosen.into_iter().flatten().filter(|fact| fact.kind != Kind::LateIo));
         let mut faults = record.facts.clone();
-        faults.retain(|fact| fact.role != Role::OddIo && !failure.is_bystander(fact, record));
+        faults.retain(|fact| fact.role != Role::OddIo && (record.is_minimal || !failure.is_bystander(fact, record)));
         for step in failure.odd_io_steps(record, at) {
             // A write has one moment of issue, which the step about its ballot may have, too.
             match finding.steps.iter_mut().find(|known| known.order() == step.order()) {
@@ -368,6 +371,19 @@ impl Draft<'_> {
         self.lead =
             format!("At {}, {}", self.record.clock.time(self.at), sentence("the old copy", &machine.to_string()));
         (self.moment.text, self.moment.host) = (sentence("The old copy", &format!("{machine:#}")), Some(old));
+        let of_machine = |kind, host| {
+            let wanted = (kind, Some(host), self.finding.subject);
+            self.record.facts.iter().rfind(|fact| (fact.kind, fact.host, fact.subject) == wanted && fact.at <= self.at)
+        };
+        let pause = of_machine(Kind::MachinePaused, old).filter(|_| property == Property::Image);
+        let is_only_move = self.record.facts.iter().filter(|fact| fact.kind == Kind::Migrated).count() == 1;
+        let migration = of_machine(Kind::Migrated, new).cloned().map(|step| match pause {
+            Some(pause) if is_only_move && pause.at <= step.at => {
+                step.with_detail("The source did not learn of the success.")
+            }
+            _ => step,
+        });
+        self.finding.steps.extend(migration.into_iter().chain(pause.cloned()));
         self.first = self.record.opening(self.last_span_of(new)?);
 
         // If both copies ran at the same time, add that period and the step that ended it.
@@ -547,7 +563,19 @@ impl Draft<'_> {
 /// Rewords the model's description of a violation for operators: with plain terms, the names of hosts and programs, and
 /// the times of `clock`. The description itself is a part of stored traces, so it cannot change.
 fn in_plain_words(what: &str, names: Names<'_>, clock: Clock) -> String {
-    let what = TERMS.iter().fold(what.to_owned(), |text, (term, plain)| text.replace(term, plain));
+    // The description is only a text, so a word that may be a user's name stays as it is.
+    let setup = names.0;
+    let of_things = setup.resources.iter().map(|it| it.name).chain(setup.lockspaces.iter().map(|it| it.name));
+    let of_things =
+        of_things.chain(setup.vms.iter().map(|it| it.name)).map(|it| it.shown().to_string()).collect::<Vec<_>>();
+    let is_in_name = |word: &str| of_things.iter().any(|name| name.split([' ', '/', ':']).any(|part| part == word));
+    let is_free = |term: &str| {
+        term.split_whitespace().all(|word| !is_in_name(word) && setup.hosts.iter().all(|it| it.label != word))
+    };
+    let what = TERMS
+        .iter()
+        .filter(|(term, _)| is_free(term))
+        .fold(what.to_owned(), |text, (term, plain)| text.replace(term, plain));
     let words = what.split(' ').collect::<Vec<_>>();
     let (mut rest, mut plain) = (&words[..], Vec::new());
     while let [word, after @ ..] = rest {
@@ -570,7 +598,9 @@ fn in_plain_words(what: &str, names: Names<'_>, clock: Clock) -> String {
         // A label becomes the name of its host, and seconds with six decimals a reading of the clock. Punctuation and
         // "'s" after the word stay.
         let (bare, suffix) = word.split_at(word.trim_end_matches([',', ':']).trim_end_matches("'s").len());
-        let is_label = |host: &model::setup::HostSetup| host.label == bare && bare.starts_with(char::is_uppercase);
+        let is_label = |host: &model::setup::HostSetup| {
+            host.label == bare && bare.starts_with(char::is_uppercase) && !is_in_name(bare)
+        };
         let host = names.0.hosts.iter().position(is_label).map(|host| names.host(Host(host as u8)).to_string());
         let time = instant_of(bare).map(|at| clock.time(at));
         plain.push(host.or(time).unwrap_or_else(|| bare.to_owned()) + suffix);

@@ -1,6 +1,7 @@
 //! Tells the facts on the way to a violation from its *bystanders*, where no ballot has failed.
 
 use super::facts::{Fact, Kind, Role};
+use super::narrator::SLOW;
 use super::observer::RunRecord;
 use super::requests::HandledRequest;
 use super::{Finding, Names, SECOND, State, Subject};
@@ -57,6 +58,21 @@ fn slow_storage(record: &RunRecord, violation: &Violation, names: Names<'_>) -> 
             "Its storage stayed slow or failing: {more} more of the I/Os that renew its leases were late or failed."
         );
         first.step(names, None).with_detail(detail)
+    })
+}
+
+/// Returns the step about the oldest I/O of a host that is still in flight at `at`, and so has given no fact yet. `None`:
+/// there is none, or an outage or a freeze explains it.
+pub(super) fn hanging_io(record: &RunRecord, host: Host, at: Instant, names: Names<'_>) -> Option<Fact> {
+    let io = record.odd_ios.iter().find(|io| io.host == host && io.from().after_micros(SLOW) <= at && at < io.to)?;
+    let mut faults = record.spans.iter().filter(|span| span.host == host && span.subject().is_none());
+    let has_fact =
+        io.torn.is_some() || io.landed.is_some_and(|landed| (io.from().after_micros(SLOW)..=at).contains(&landed));
+    (!has_fact && !faults.any(|span| span.to >= io.from() && span.from <= at)).then(|| match io.to {
+        Instant::NEVER => {
+            io.step(names, None).with_detail(format!("It hung for at least {}.", length(at.micros_since(io.from()))))
+        }
+        _ => io.step(names, None),
     })
 }
 
@@ -132,7 +148,12 @@ pub(super) fn facts(record: &RunRecord, violation: &Violation, names: Names<'_>)
         }
         _ => has_ended_before(fact, down_since, EFFECT_MAX),
     };
-    record.facts.iter().filter(|fact| !is_bystander(fact)).cloned().collect()
+    record
+        .facts
+        .iter()
+        .filter(|fact| record.is_minimal && fact.role != Role::Other || !is_bystander(fact))
+        .cloned()
+        .collect()
 }
 
 /// Returns when the downtime began that has broken the scenario's limit. `None` for other violations.
@@ -149,6 +170,8 @@ pub(super) fn complete(finding: &mut Finding, record: &RunRecord, violation: &Vi
     if let Some(step) = slow_storage(record, violation, names) {
         steps.retain(|step| step.role != Role::OddIo);
         steps.push(step);
+    } else {
+        steps.extend(violation.hosts.iter().filter_map(|host| hanging_io(record, *host, violation.at, names)));
     }
     for io in record.odd_ios.iter().filter(|io| io.torn.is_some()) {
         let is_its_effect = |step: &Fact| {
@@ -176,7 +199,10 @@ pub(super) fn complete(finding: &mut Finding, record: &RunRecord, violation: &Vi
         steps.retain(|step| step.kind != Kind::Message);
         steps.push(asked.clone().with_detail("The owner's sanlock found that request, and so ended the program."));
     }
-    if violation.symptom == Symptom::ForbiddenReset {
+    let is_loss =
+        |step: &Fact| step.kind == Kind::LeasesLost && step.host.is_some_and(|it| violation.hosts.contains(&it));
+    // Lost leases end the pings, too.
+    if violation.symptom == Symptom::ForbiddenReset && !steps.iter().any(is_loss) {
         let mut frozen =
             record.spans.iter().filter(|span| span.state == State::Stalled && violation.hosts.contains(&span.host));
         if let (Some(span), Some(reset)) =

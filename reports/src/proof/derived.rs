@@ -7,7 +7,8 @@ use model::history::Property;
 use scenarios::{Scenario, WorldKind, WorldShape};
 use serde::Serialize;
 use std::fmt::Write as _;
-use text::number::counted;
+use text::number::{counted, grouped};
+use text::table::columns;
 
 /// How much of a world a search has seen.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
@@ -117,20 +118,21 @@ impl WorldSearch {
         }
     }
 
-    fn line(&self) -> String {
-        let WorldSearch { world, extent, states, checker, only, property, cause, .. } = self;
+    fn row(&self) -> Vec<String> {
+        let WorldSearch { world, extent, states, only, property, cause, .. } = self;
         let extent = match extent {
             WorldExtent::Complete => "complete",
             WorldExtent::Bounded => "bounded",
             WorldExtent::Sampled => "sampled",
             WorldExtent::Violated => "violated",
         };
-        let found = property.as_ref().map(|id| format!("{id}, after ")).unwrap_or_default();
-        let only =
-            only.filter(|_| property.is_none()).map(|rule| format!(", checking only {rule}")).unwrap_or_default();
-        let own = if *checker == Checker::Stateright { "" } else { ", by leaselab's own checker" };
-        let other = if *cause == Some(Relation::Other) { ", not the expected one" } else { "" };
-        format!("  {extent:<9} {world} ({found}{}{only}{own}{other})\n", counted(*states, "state"))
+        let rule = match (property, only) {
+            (Some(id), _) if *cause == Some(Relation::Other) => format!(" ({id}, not the expected one)"),
+            (Some(id), _) => format!(" ({id})"),
+            (None, Some(only)) => format!(" (only {only})"),
+            (None, None) => String::new(),
+        };
+        vec![format!("  {extent}"), format!("{world}{rule}"), grouped(*states)]
     }
 }
 
@@ -216,17 +218,40 @@ impl Derivation {
         self.searches[self.deciding].shape.kind()
     }
 
-    pub(super) fn table(&self) -> String {
+    /// Lists the searches. Unless `in_full`, leaves out those beyond the file, and sums up the other complete ones.
+    pub(super) fn table(&self, in_full: bool) -> String {
         let mut text = String::new();
-        for (title, within_file) in [
-            ("Worlds searched by stateright, within the file's faults:", true),
-            ("With more faults and longer delays than the file allows:", false),
-        ] {
-            let rows: String =
-                self.searches.iter().filter(|it| it.within_file == within_file).map(WorldSearch::line).collect();
-            if !rows.is_empty() {
-                let _ = write!(text, "{title}\n{rows}");
+        for within_file in [true, false].into_iter().filter(|within_file| *within_file || in_full) {
+            let all = self.searches.iter().enumerate().filter(|(_, it)| it.within_file == within_file);
+            let is_minor = |(index, it): &(usize, &WorldSearch)| {
+                !in_full && *index != self.deciding && it.extent == WorldExtent::Complete
+            };
+            let (minor, listed): (Vec<_>, Vec<_>) = all.clone().partition(is_minor);
+            let mut rows = listed.iter().map(|(_, it)| it.row()).collect::<Vec<_>>();
+            if !minor.is_empty() {
+                let states = grouped(minor.iter().map(|(_, it)| it.states).sum());
+                rows.push(vec!["  complete".to_owned(), counted(minor.len() as u64, "more world"), states]);
             }
+            let checkers = [Checker::Stateright, Checker::Leaselab]
+                .into_iter()
+                .filter(|it| all.clone().any(|(_, search)| search.checker == *it));
+            let checkers = checkers.map(Checker::name).collect::<Vec<_>>().join(" and ");
+            let scope = if within_file {
+                "within the file's faults"
+            } else {
+                "with more faults and longer delays than the file allows"
+            };
+            if !rows.is_empty() {
+                let _ = write!(
+                    text,
+                    "Searched by {checkers}, {scope}:\n{}",
+                    columns(&["  search ", "world ", "states"], &rows)
+                );
+            }
+        }
+        let beyond = self.searches.iter().filter(|it| !it.within_file && !in_full).count() as u64;
+        if beyond > 0 {
+            let _ = writeln!(text, "{} went beyond those faults.", counted(beyond, "further world"));
         }
         let mut invariants = Vec::new();
         for id in self.searches.iter().flat_map(|search| &search.invariants) {
@@ -248,9 +273,7 @@ impl Derivation {
                 self.stand_ins.join(" and ")
             ),
             Some([]) => {
-                "The counterexample stays within the file's fault types and I/O delays. But it picks the host and \
-                 time of each fault and request, so `simulate` may rarely or never hit it.\n"
-                    .to_owned()
+                "The counterexample stays within the file's fault types, but `simulate` may never hit it.\n".to_owned()
             }
             Some(more) => format!(
                 "`simulate` cannot hit this counterexample, which needs more than the file allows: {}.\n",
@@ -329,7 +352,7 @@ impl Derivation {
             // Unquoted, a key such as `[run] heal` reads as prose.
             let quoted = |part: &String| if part.starts_with('[') { format!("`{part}`") } else { part.clone() };
             let parts: Vec<_> = self.unused.iter().map(quoted).collect();
-            let _ = writeln!(text, "The model checker ignores these parts of the file: {}.", parts.join("; "));
+            let _ = writeln!(text, "The worlds ignore these parts of the file: {}.", parts.join("; "));
         }
         if let Some(BeyondFile { property, needs, short }) = &self.beyond_file {
             let needs = needs.join("; ");
@@ -337,7 +360,7 @@ impl Derivation {
             let _ = writeln!(text, "To see that counterexample: {command} --beyond-file");
         }
         if self.has_unproved_timeouts {
-            text += "Warning: a takeover was only sampled, so nothing is proved about the file's timeouts.\n";
+            text += "Warning: a takeover was only sampled, so the file's timeouts were not fully checked.\n";
             if !command.contains(" --exhaustive") {
                 let _ = writeln!(text, "To search it completely: {command} --exhaustive");
             }

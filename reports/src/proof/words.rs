@@ -1,8 +1,7 @@
 //! Puts a [`Proof`] into words.
 
-use super::{Checker, Proof};
+use super::Proof;
 use model::history::Property;
-use sim_disk::IoFault;
 use std::fmt::Write as _;
 
 impl Proof {
@@ -13,13 +12,18 @@ impl Proof {
     }
 
     /// Says who has found a violation, in how many `states`, and within which bounds.
-    pub fn finder_lines(&self, states: u64) -> String {
+    pub fn finder_lines(&self, states: u64, in_full: bool) -> String {
+        let (checker, states) = (self.checker.name(), text::number::counted(states, "state"));
         let bounds = format!("Bounds of the search. {}\n", self.cluster);
-        if let Some(derived) = &self.derived {
-            return [derived.table(), bounds, derived.path_line(), derived.warnings()].concat();
+        match &self.derived {
+            None => format!("Found by {checker} after {states}, checking {}.\n{bounds}", self.rules.join(", ")),
+            Some(derived) if in_full => [derived.table(true), bounds, derived.path_line(), derived.warnings()].concat(),
+            Some(derived) if derived.failed_simulation().is_some() => derived.warnings(),
+            Some(derived) => {
+                let world = &derived.searches[derived.deciding].world;
+                format!("Found by {checker} after {states}: {world}.\n{}{}", derived.path_line(), derived.warnings())
+            }
         }
-        let (checker, states) = (self.checker_as_subject(), text::number::counted(states, "state"));
-        format!("{checker} found this counterexample after {states}, checking {}.\n{bounds}", self.rules.join(", "))
     }
 
     /// Returns what must follow the headline at once.
@@ -31,30 +35,25 @@ impl Proof {
             .collect()
     }
 
-    /// Returns the paragraphs about a search without a violation: how it went, what it proves, and what it does not.
-    /// `in_full`: whether to explain each rule, and to name each missing fault of an I/O.
+    /// Returns the paragraphs about a search without a violation: its bounds, and what it leaves open. `in_full` adds the
+    /// meaning of each rule, and all that the world lacks.
     pub fn lines(&self, in_full: bool) -> String {
-        [self.method(), self.rules_text(in_full), self.untested_text(in_full), self.releases_text()].concat()
+        [self.method(in_full), self.rules_text(in_full), self.untested_text(in_full), self.releases_text(in_full)]
+            .concat()
     }
 
-    fn checker_as_subject(&self) -> &'static str {
-        match self.checker {
-            Checker::Stateright => "The model checker stateright",
-            Checker::Leaselab => "leaselab's own model checker",
-        }
-    }
-
-    fn method(&self) -> String {
+    fn method(&self, in_full: bool) -> String {
         if let Some(derived) = &self.derived {
             let world = &derived.searches[derived.deciding].world;
-            return format!("{}Details of \"{world}\": {}\n", derived.table(), self.cluster);
+            return derived.table(in_full)
+                + &if in_full { format!("Details of \"{world}\": {}\n", self.cluster) } else { String::new() };
         }
         let extent = match (self.is_proved, self.has_few_orders) {
             (true, false) => "every interleaving",
             (true, true) => "a bounded set of interleavings",
             (false, _) => "many interleavings",
         };
-        format!("{} explored {extent}. {}\n", self.checker_as_subject(), self.cluster)
+        format!("Searched by {}: {extent}. {}\n", self.checker.name(), self.cluster)
     }
 
     fn rules_text(&self, in_full: bool) -> String {
@@ -62,14 +61,18 @@ impl Proof {
         if properties.is_empty() {
             return "The search looked only for internal errors in the lease code.\n".to_owned();
         }
-        let claim = match (self.is_proved, self.has_few_orders) {
-            (true, true) => "These invariants hold within that bound",
-            (true, false) => "The search of this world was exhaustive, and proves",
-            (false, _) => "This is not a proof. The search merely found no violation of",
-        };
         if !in_full {
-            return format!("{claim}: {}.\n", self.rules.join(", "));
+            return if self.derived.is_some() {
+                String::new()
+            } else {
+                format!("Invariants checked: {}.\n", self.rules.join(", "))
+            };
         }
+        let claim = if self.is_proved {
+            "These invariants hold within those bounds"
+        } else {
+            "The search stopped early, and found no violation of"
+        };
         let mut text = format!("{claim}:\n");
         for property in properties {
             let _ = writeln!(text, "  {property}:  {}", promise(property));
@@ -79,15 +82,11 @@ impl Proof {
 
     fn untested_text(&self, in_full: bool) -> String {
         let subject = if self.derived.is_some() { "That world" } else { "The search" };
-        let (of_io, others): (Vec<&str>, Vec<&str>) =
-            self.left_out.iter().partition(|words| IoFault::ALL.iter().any(|fault| fault.words() == **words));
-        let left_out = match of_io[..] {
-            [first, _, _, ..] if !in_full => {
-                format!("{}; {} I/O faults, such as {first} (see --verbose)", others.join("; "), of_io.len())
-            }
-            _ => self.left_out.join("; "),
+        let mut text = if in_full {
+            format!("Not tested. {subject} leaves out {}.\n", self.left_out.join("; "))
+        } else {
+            String::new()
         };
-        let mut text = format!("Not tested. {subject} leaves out {left_out}.\n");
         for sentence in self.untested.iter().chain(&self.without_effect) {
             let _ = writeln!(text, "{sentence}");
         }
@@ -95,15 +94,15 @@ impl Proof {
         text
     }
 
-    fn releases_text(&self) -> String {
-        if self.releases.is_empty() {
-            return String::new();
-        }
-        let subject = if self.ballot.is_some() { "This result" } else { "The proof" };
-        let mut text = format!("{subject} does not apply to any released sanlock.\n");
-        for release in &self.releases {
-            let _ =
-                writeln!(text, "The model of sanlock {} {}:\n  {}", release.version, release.result(), release.command);
+    fn releases_text(&self, in_full: bool) -> String {
+        let mut text = String::new();
+        for alike in self.releases.chunk_by(|one, other| !in_full && one.broken.is_some() && other.broken.is_some()) {
+            let _ = match alike {
+                [one, other] => {
+                    writeln!(text, "sanlock {} and {} fail this check: {}", one.version, other.version, other.command)
+                }
+                _ => writeln!(text, "{}", alike[0]),
+            };
         }
         text
     }

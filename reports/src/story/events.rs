@@ -279,11 +279,11 @@ impl Story {
     }
 }
 
-/// Returns the weight of a fact. `None` for first boots and joins, which share one note, and for requests whose answer
-/// gets one.
+/// Returns the weight of a fact. `None` for first boots and joins, which share one note, for requests whose answer
+/// gets one, and for migrations, which have their own.
 fn weight_of(kind: Kind) -> Option<u8> {
     Some(match kind {
-        Kind::Joined | Kind::Asked => return None,
+        Kind::Joined | Kind::Asked | Kind::Migrated => return None,
         Kind::Violation
         | Kind::PowerLost
         | Kind::Reset

@@ -83,12 +83,12 @@ impl Comparison {
     pub(super) fn objection(&self, column: &Column) -> Option<&'static str> {
         let objections = [
             (column.has_two_writers(), "lets two hosts write to one volume"),
-            (column.hazards.iter().any(|it| !self.hazards.contains(it)), "adds a hazard"),
+            (column.is_hazardous, "has a hazard"),
             (column.never_joined.value >= 1.0, "keeps hosts from joining"),
             (!column.is_tested(), "was not tested"),
             (column.cannot_fence, "cannot fence"),
             (self.gives_up_timeout(column), "has no timeout"),
-            (column.verdict == Some(CampaignVerdict::Violated), "does not meet the file's limits"),
+            (column.verdict == Some(CampaignVerdict::Violated), "fails the gate"),
         ];
         objections.into_iter().find(|(applies, _)| *applies).map(|(_, words)| words)
     }

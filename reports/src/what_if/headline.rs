@@ -199,7 +199,10 @@ impl Comparison {
             let reason = "One of its runs has a split brain that the table's runs miss";
             return Some(format!("The gate {clauses}. {reason}."));
         }
-        Some(format!("The gate {clauses}."))
+        let is_missed = |column: &Column| column.verdict == Some(Violated) && column.runs_breaking_limits == Some(0);
+        let reason =
+            if self.columns.iter().any(is_missed) { " It tries more seeds and hard cases than the table." } else { "" };
+        Some(format!("The gate {clauses}.{reason}"))
     }
 
     /// Explains the words of the table and its marks, in sentences.
@@ -212,7 +215,7 @@ impl Comparison {
             sentences.push("The limits are the file's `never` and `max_downtime`.");
         }
         if self.columns.iter().any(|column| column.unlocked_writes.is_some_and(|it| it.value > 0.0)) {
-            sentences.push("An unlocked write reaches a volume after its host has lost the lock.");
+            sentences.push("An unlocked write reaches a volume a minute or more after its host has lost the lock.");
         }
         if self.columns.iter().any(Column::is_present) {
             sentences.push("The column \"as it is\" uses the scenario's own settings.");
@@ -259,7 +262,8 @@ impl Comparison {
                 text += &format!(" With {}, {thing} can stay down.", column.name_within());
             }
         }
-        text.extend(self.before_a_change().map(|warning| format!(" {warning}")));
+        let stays = self.advice.is_none() && self.best().is_some_and(|index| self.columns[index].is_present());
+        text.extend(self.before_a_change().filter(|_| !stays).map(|warning| format!(" {warning}")));
         text
     }
 

@@ -17,7 +17,13 @@ impl Comparison {
     /// Says what was run, and explains the words and the intervals of the table.
     pub fn caption(&self) -> String {
         let terms = self.terms().join(" ");
-        format!("{} {terms} Brackets show 95 % confidence intervals.", self.introduction())
+        let moment =
+            if self.draws_moment && !self.has_logged_moment() { " The outage's start time varies by run." } else { "" };
+        format!("{}{moment} {terms} Brackets show 95 % confidence intervals.", self.introduction())
+    }
+
+    fn has_logged_moment(&self) -> bool {
+        self.columns.iter().any(|column| column.lost_leases_at_logged_moment.is_some())
     }
 
     /// Says what was run.
@@ -33,11 +39,9 @@ impl Comparison {
         };
         let (scenario, runs) = (&self.scenario, counted(self.runs, "run"));
         let mut text = format!("Each setting had {runs} of {scenario} with {sanlock}.");
-        if self.columns.iter().any(|column| column.lost_leases_at_logged_moment.is_some()) {
+        if self.has_logged_moment() {
             text += " The outage is as long as the logged one. Its timing matters, so it starts at a random time, \
                      except in the row for the logged moment. Later operator actions are left out.";
-        } else if self.draws_moment {
-            text += " The outage's start time varies by run.";
         }
         if self.columns.iter().any(|column| column.still_down.value > 0.0) {
             let end = if self.has_volumes { "a host had the volume active again" } else { "the restart" };
@@ -49,7 +53,7 @@ impl Comparison {
     /// Returns the figures of the table: those that some run has with some setting.
     pub fn figures(&self) -> Vec<Figure> {
         let mut figures = Vec::new();
-        let has_logged_moment = self.columns.iter().any(|column| column.lost_leases_at_logged_moment.is_some());
+        let has_logged_moment = self.has_logged_moment();
         // The first figures are about lost leases. That none is lost is a result of its own.
         let always_shown = 1 + usize::from(has_logged_moment);
         // A format has the factor for the figures, their number of decimals, their unit, and the number of a full bar.

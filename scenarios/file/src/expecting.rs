@@ -1,12 +1,14 @@
 //! Writes an expectation into the text of a scenario file.
 
 use crate::acceptance::{Acceptance, Accepted, HarmKinds};
+use crate::edit::{with_entry, without_entry};
 use crate::origin::with_text;
 use crate::profile::ProfileName;
 use crate::reader::{BadScenario, MistakeKind};
 use crate::scenario::{Expected, Scenario, Witness};
 use crate::settings::table_mut;
 use toml::de::DeTable;
+use toml::{Table, Value};
 
 impl Scenario {
     /// Returns the text of the scenario file with another expectation for one profile, so that new witnesses can be
@@ -14,7 +16,7 @@ impl Scenario {
     ///
     /// # Errors
     ///
-    /// If the key is missing, and `[expect]` is not written as a table with a header.
+    /// If the change would lose a comment, or the notation of the file has no place for it.
     pub fn text_expecting(&self, profile: ProfileName, expected: &Expected) -> Result<String, BadScenario> {
         text_accepting(self, profile, expected, Acceptance::of(self, profile).record)
     }
@@ -29,31 +31,23 @@ pub fn text_accepting(
 ) -> Result<String, BadScenario> {
     let (text, value) = (&scenario.text, expectation_text(expected, accepted));
     let file = DeTable::parse(text).expect("the text was read before").into_inner();
-    let line_end = if text.contains("\r\n") { "\r\n" } else { "\n" };
-    let remark = if expected.witnesses().is_empty() { "" } else { "  # each invariant with a seed that violates it" };
-    let added = format!("{profile} = {value}{remark}");
-    let other_notation = |at: usize, wanted: String| BadScenario {
+    let path = ["expect", profile.id()];
+    let table = file.get("expect");
+    let old = table.and_then(|table| table.get_ref().get(profile.id()));
+    let changed = match old.map(|old| (old.get_ref().as_table(), &text[old.span()])) {
+        Some((Some(_), written)) if !written.starts_with('{') => with_lines_changed(text, profile, &value),
+        Some((_, written)) if written.contains('#') => None,
+        _ => with_entry(text, &path, &value),
+    };
+    changed.ok_or_else(|| BadScenario {
         file: scenario.file.clone(),
-        line: 1 + text[..at].matches('\n').count(),
-        what: format!("expect: expected {wanted}, found another notation"),
+        line: 1 + text[..old.or(table).map_or(0, |it| it.span().start)].matches('\n').count(),
+        what: format!(
+            "expect: expected an entry that can be changed without a loss, found a comment or another notation. Write under \
+             [expect]: {profile} = {value}"
+        ),
         kind: MistakeKind::Other,
-    };
-    let Some(table) = file.get("expect") else {
-        return Ok(format!("{}{line_end}{line_end}[expect]{line_end}{added}{line_end}", text.trim_end()));
-    };
-    if let Some(old) = table.get_ref().get(profile.id()) {
-        if let Some(entries) = old.get_ref().as_table().filter(|_| !text[old.span()].starts_with('{')) {
-            return with_lines_replaced(text, entries, &entries_of(expected, accepted), line_end)
-                .ok_or_else(|| other_notation(old.span().start, format!("{profile} = {value}")));
-        }
-        return Ok(format!("{}{value}{}", &text[..old.span().start], &text[old.span().end..]));
-    }
-    let header = table.span().start;
-    if !text[header..].starts_with('[') {
-        return Err(other_notation(header, format!("a table [expect] to add {profile} to")));
-    }
-    let end = text[header..].find(['\r', '\n']).map_or(text.len(), |length| header + length);
-    Ok(format!("{}{line_end}{added}{}", &text[..end], &text[end..]))
+    })
 }
 
 /// Returns the scenario with these kinds of harm beside the witnesses of a profile.
@@ -97,18 +91,19 @@ fn entries_of(expected: &Expected, accepted: Accepted) -> Vec<String> {
     expected.witnesses().iter().map(entry).chain(record).collect()
 }
 
-/// Replaces the entries of a table that has a line for each, under a header or as dotted keys. `None`: they share their
-/// lines with others, or none would be left.
-fn with_lines_replaced(text: &str, old: &DeTable<'_>, new: &[String], line_end: &str) -> Option<String> {
-    let mut spans = old.iter().map(|(key, value)| (key.span().start, value.span().end)).collect::<Vec<_>>();
-    spans.sort_unstable();
-    let mut changed = text.to_owned();
-    for (index, (key, end)) in spans.into_iter().enumerate().rev() {
-        let start = text[..key].rfind('\n').map_or(0, |at| at + 1);
-        let prefix = Some(&text[start..key]).filter(|prefix| !prefix.contains('=') && !new.is_empty())?;
-        let lines = new.iter().filter(|_| index == 0).map(|entry| format!("{prefix}{entry}"));
-        let end = if index > 0 && text[end..].starts_with(line_end) { end + line_end.len() } else { end };
-        changed.replace_range(start..end, &lines.collect::<Vec<_>>().join(line_end));
+/// Changes a table that has a line for each entry, under a header or as dotted keys, so that it equals the inline table
+/// `value`. Each entry that stays keeps its line.
+fn with_lines_changed(text: &str, profile: ProfileName, value: &str) -> Option<String> {
+    let (file, new) = (text.parse::<Table>().ok()?, value.parse::<Value>().ok()?);
+    let (old, new) = (file["expect"][profile.id()].as_table()?, new.as_table()?);
+    let mut text = text.to_owned();
+    for (key, value) in new.iter().rev().filter(|(key, value)| old.get(*key) != Some(value)) {
+        let is_new = !old.contains_key(key);
+        let changed = with_entry(&text, &["expect", profile.id(), key], &value.to_string())?;
+        // An array can have comments between its items.
+        text = Some(changed).filter(|it| is_new || it.matches('#').count() == text.matches('#').count())?;
     }
-    Some(changed)
+    old.keys()
+        .filter(|key| !new.contains_key(*key))
+        .try_fold(text, |text, key| without_entry(&text, &["expect", profile.id(), key]))
 }

@@ -17,7 +17,7 @@ use crate::behaviours::Behaviours;
 use crate::faults::Fault;
 use crate::language::keys;
 use crate::moments::LENGTH_KEY;
-use crate::nearest::nearest;
+use crate::nearest::{hint_for_guess, nearest};
 use crate::origin::with_text;
 use crate::profile::ProfileName;
 use crate::reader::MistakeKind;
@@ -238,6 +238,9 @@ impl Scenario {
         let known = [&OF_HOSTS[..], &OF_LOCKSPACES].concat().join(", ");
         for (name, text) in &settings.0 {
             let key = key_of(name);
+            if let Some(hint) = hint_for_guess(key) {
+                return Err(format!("expected a known setting, found {key:?}{hint}"));
+            }
             if let Some(meant) = respelled(key) {
                 return Err(format!("expected a known setting, found {key:?} (did you mean {meant}?)"));
             }

@@ -31,6 +31,18 @@ pub fn timeouts(scenario: &Scenario) -> Vec<LockspaceTimeouts> {
     (0..scenario.lockspaces.len()).filter(is_used).map(of_lockspace).collect()
 }
 
+/// Names the lockspaces that keep their own io_timeout when a setting changes that of the hosts. `None`: there are none.
+pub fn unchanged_lockspaces(scenario: &Scenario) -> Option<String> {
+    let (own, others): (Vec<_>, Vec<_>) = timeouts(scenario).into_iter().partition(|it| it.is_own);
+    let names = own.iter().map(|it| format!("{:?}", scenario.lockspaces[it.lockspace].name)).collect::<Vec<_>>();
+    (!own.is_empty() && !others.is_empty()).then(|| {
+        format!(
+            "The io_timeout under `[[lockspace]]` was not varied. Edit it in the file to try another for {}.",
+            names.join(", ")
+        )
+    })
+}
+
 /// Returns the shortest and the longest io_timeout of the [`timeouts`].
 pub fn io_timeouts(scenario: &Scenario) -> Range {
     span(timeouts(scenario).iter().map(|it| it.io_timeout))

@@ -11,6 +11,7 @@ use super::draft::{Draft, Table, duration};
 use scenario_file::behaviours::Behaviours;
 use scenario_file::cluster::default_label;
 use scenario_file::durations::parse_duration;
+use scenario_file::origin::{invariants, with_invariants};
 use scenario_file::profile::ProfileName;
 use scenario_file::released::translated;
 use scenario_file::route::{Branch, Route};
@@ -23,6 +24,8 @@ use scenario_run::simulate::{Outcome, Verdict};
 
 /// The shrinker ends after about so many actions, which take a few seconds.
 const ACTIONS: u64 = 3_000_000;
+/// An action takes about this many times longer with invariants of a user, which are seldom optimised.
+const INVARIANTS_ARE_SLOWER: u64 = 6;
 /// Reading and setting up a scenario takes as long as so many actions.
 pub(crate) const SETUP_ACTIONS: u64 = 200;
 /// An action takes about this many times longer with a real sanlock than with the engine.
@@ -81,7 +84,13 @@ pub fn shrink_scenario(case: &Case<'_>, go_on: &dyn Fn() -> bool) -> Option<Smal
         tried: 0,
         blames_engine: false,
     };
-    shrinker.blames_engine = shrinker.hardened_holds(case);
+    // The test of the recovery takes a host away, which could stand in for the fault that misses a user's deadline.
+    let mut without_heal = shrinker.draft.clone();
+    without_heal.set("[run]", "heal", "false");
+    let is_changed = shrinker.outcome.verdict.user_failure().is_some() && shrinker.try_draft(without_heal);
+    let changed = is_changed.then(|| shrinker.read(&shrinker.draft, "")).flatten();
+    let start = changed.as_ref().map(|it| Case { route: case.route.clone(), ..Case::new(it, case.profile, case.seed) });
+    shrinker.blames_engine = shrinker.hardened_holds(start.as_ref().unwrap_or(case));
 
     for other_seeds in OTHER_SEEDS {
         shrinker.simplify_route();
@@ -212,7 +221,8 @@ impl Shrinker<'_> {
         // If a replay needs the seed, nothing else makes its trace shorter.
         let is_found = is_same_failure(&outcome.verdict, &self.outcome.verdict)
             && outcome.passed.iter().all(|rule| self.outcome.passed.contains(rule))
-            && (outcome.actions <= self.actions_max || !needs_seed(&outcome.verdict))
+            && (outcome.actions <= self.actions_max
+                || !needs_seed(&outcome.verdict) && outcome.verdict.user_failure().is_none())
             && (!self.blames_engine || self.hardened_holds(&case));
         if is_found {
             (self.outcome, self.route) = (outcome, route);
@@ -235,7 +245,11 @@ impl Shrinker<'_> {
     /// Runs a case, and counts its work.
     fn run(&mut self, case: &Case<'_>) -> Outcome {
         let outcome = RunRequest::of(case).go_on(|_| (self.go_on)()).run().outcome;
-        let factor = if case.scenario.external.is_some() { REAL_IS_SLOWER } else { 1 };
+        let factor = match invariants(case.scenario) {
+            _ if case.scenario.external.is_some() => REAL_IS_SLOWER,
+            Some(_) => INVARIANTS_ARE_SLOWER,
+            None => 1,
+        };
         self.tried += 1;
         self.actions += factor * (SETUP_ACTIONS + outcome.actions);
         outcome
@@ -244,7 +258,10 @@ impl Shrinker<'_> {
     fn read(&self, draft: &Draft, comment: &str) -> Option<Scenario> {
         let name = format!("{}-small", self.case.scenario.name);
         let scenario = Scenario::parse(&name, &format!("{name}.toml"), &draft.text(comment)).ok()?;
-        Some(Scenario { external: self.case.scenario.external.clone(), ..scenario })
+        Some(Scenario {
+            external: self.case.scenario.external.clone(),
+            ..with_invariants(scenario, invariants(self.case.scenario))
+        })
     }
 
     /// Writes the violation and its seed into the smallest scenario.
@@ -287,7 +304,9 @@ fn is_same_failure(one: &Verdict, other: &Verdict) -> bool {
         // One symptom stands for all rules of an audit.
         _ if needs_seed(other) => have_same_words(one, other),
         (Verdict::Violated(one), Verdict::Violated(other)) => one.symptom == other.symptom,
-        (Verdict::Asserted { .. }, Verdict::Asserted { .. }) => one.property() == other.property(),
+        (Verdict::Asserted { .. }, Verdict::Asserted { .. }) => {
+            (one.property(), one.user_failure()) == (other.property(), other.user_failure())
+        }
         _ => false,
     }
 }

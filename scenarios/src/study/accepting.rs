@@ -34,6 +34,9 @@ pub fn find_accepted(
     let spare = if given.is_none() && scenario.has_random_faults() { SPARE } else { 0..0 };
     let given = given.unwrap_or(SEARCHED);
     let (mut found, symptoms) = find_failures((scenario, profile), given.clone(), jobs, go_on);
+    if !found.complete {
+        return (found, accepted);
+    }
     let search = SplitBrainSearch::new(profile, jobs, go_on);
     let mut rare = None;
     if !found.witnesses.is_empty() && found.witnesses.iter().all(|it| !it.property.rule().is_split_brain) {

@@ -247,6 +247,20 @@ impl Trace {
         self.lacks_code_in(&self.scenario)
     }
 
+    /// Makes a retest simulate the seed, if an invariant of the user has failed in that seed's own run. Recorded clients do
+    /// not react to other answers, so their actions cannot show that a bug is fixed.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn judged_by_seed(self) -> Trace {
+        let is_of_invariant = self.failure_of_user().and_then(|it| it.user_failure()?.invariant()).is_some();
+        Trace { replay: if is_of_invariant { Replay::BySeed } else { self.replay }, ..self }
+    }
+
+    /// A verdict of the user does not say how its trace is replayed, so a new recording of `old` takes that over.
+    pub(crate) fn replayed_like(self, old: &Trace) -> Trace {
+        if old.replay == Replay::BySeed { self.judged_by_seed() } else { self }
+    }
+
     pub(crate) fn lacks_code_in(&self, scenario: &Scenario) -> bool {
         let failure = self.failure_of_user().and_then(Verdict::user_failure);
         failure.is_some_and(|failure| failure.invariant().is_none() || invariants(scenario).is_none())

@@ -98,7 +98,7 @@ impl Run for TraceFile<'_> {
     /// Reads the body of the file again, and passes its choices and marks to `take`, until `take` returns false. If a
     /// replay repeats the seed, passes those of the seed, so that all views of the trace show one run.
     fn lines(&self, take: &mut dyn FnMut(&Line) -> bool) -> Result<(), BadTrace> {
-        if self.head.replay == Replay::BySeed {
+        if self.head.replay == Replay::BySeed && !self.head.lacks_code() {
             stream_lines(&self.head.case(), Detail::Binding, &mut (), &mut |line| take(&line));
             return Ok(());
         }

@@ -123,16 +123,18 @@ pub fn replay_run(run: &dyn Run, case: &Case<'_>, mut sink: &mut dyn Sink) -> Re
     Ok(player.finish().0)
 }
 
-/// Returns `case` with the route of a trace that is replayed by its seed. `None`: its actions are repeated.
+/// Returns `case` with the route of a trace that is replayed by its seed. `None`: its actions are repeated, also
+/// if the code is missing that would end the run of its seed.
 fn case_of_seed<'a>(head: &Trace, case: &Case<'a>) -> Option<Case<'a>> {
-    (head.replay == Replay::BySeed).then(|| Case { route: head.route.clone(), ..case.clone() })
+    (head.replay == Replay::BySeed && !head.lacks_code_in(case.scenario))
+        .then(|| Case { route: head.route.clone(), ..case.clone() })
 }
 
 /// Replays a trace leniently. Returns the result, and the trace as the current program would write it.
 pub fn replay_and_record(trace: &Trace, case: &Case<'_>, sink: &mut dyn Sink) -> (Replayed, Trace) {
     if let Some(case) = case_of_seed(trace, case) {
         let (outcome, written) = record_while(&case, sink, &|| true);
-        return (Replayed::of_seed(outcome), Trace { story: trace.story.clone(), ..written });
+        return (Replayed::of_seed(outcome), Trace { story: trace.story.clone(), ..written }.replayed_like(trace));
     }
     let mut recorder = Recorder::new(&case.setup, Detail::All, sink);
     let mut player = Player::of_trace(trace, case, &mut recorder);
@@ -144,7 +146,7 @@ pub fn replay_and_record(trace: &Trace, case: &Case<'_>, sink: &mut dyn Sink) ->
         lines: recorder.into_lines(marks, &replayed.verdict),
         ..Trace::head(case, &replayed.verdict, replayed.digest, replayed.actions)
     };
-    (replayed, written)
+    (replayed, written.replayed_like(trace))
 }
 
 /// Replays a trace strictly. `text` is the text from which `trace` was read, so this panics if it is no valid trace.
@@ -193,7 +195,8 @@ pub fn replay_file_strictly(
     }
 
     // Compare the head, which summarises the body.
-    let mut written = Trace::head(case, &replayed.verdict, replayed.digest, replayed.actions);
+    let mut written =
+        Trace::head(case, &replayed.verdict, replayed.digest, replayed.actions).replayed_like(file.head());
     written.story.clone_from(&file.head().story);
     // Up to 0.6.0, a trace had no such line.
     written.symptom.take_if(|_| file.head().symptom.is_none());

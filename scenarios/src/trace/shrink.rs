@@ -22,7 +22,8 @@
 //!
 //! A long race falls apart when steps are removed. For such a run, [`races`] makes the scenario smaller, and searches again.
 //!
-//! If only the simulator finds the violation, as its audits do, no walk can tell whether a candidate has it. Then the
+//! If only the simulator finds the violation, as its audits do, no walk can tell whether a candidate has it. The same goes
+//! for an invariant of the user, unless a test has driven the run. Then the
 //! scenario is shrunk instead ([`crate::generate::shrink`]), and the result is the trace of its run.
 //!
 //! The search uses no clock, and only fixed seeds. The same trace gives the same result, unless the caller stops the
@@ -166,7 +167,7 @@ fn shrink_by_seed(trace: &Trace, go_on: MaySpend<'_>) -> Result<Shrunk, NotShrin
         !stopped.get()
     });
     let tried = small.as_ref().map_or(0, |small| small.tried);
-    let smaller = small.map(|small| record(&small.case_like(&case)).1);
+    let smaller = small.map(|small| record(&small.case_like(&case)).1.replayed_like(trace));
     let smaller = smaller.filter(|small| small.verdict == trace.verdict && small.actions <= before.actions);
     let trace = Trace { story: Vec::new(), ..smaller.unwrap_or(written) };
     let ended = replay(&trace, &trace.case(), &mut ()).ended;
@@ -282,7 +283,8 @@ impl<'a> Search<'a> {
         let keeps_conduct = !case.setup.lvm.is_empty()
             && (detected_at == DetectionPoint::Deadline || walked.claim() == Claim::Violated(Property::Reactivation));
         let kept = match detected_at {
-            _ if keeps_conduct => walked.exact.commands.len(),
+            // An invariant of the user may be a deadline, which a cluster without requests misses, too.
+            _ if keeps_conduct || walked.verdict.user_failure().is_some() => walked.exact.commands.len(),
             DetectionPoint::Deadline => walked.exact.commands.len() - heal_index.unwrap_or(0),
             _ => 0,
         };
@@ -413,7 +415,7 @@ impl<'a> Search<'a> {
     /// at a deadline.
     fn is_detected_alike(&self, walked: &ShrinkAttempt) -> bool {
         match &self.detected_at {
-            DetectionPoint::Step => walked.judged_at().is_none(),
+            DetectionPoint::Step => walked.judged_at().is_none() && walked.exact.commands.len() >= self.kept,
             DetectionPoint::Rest { quiet, unrest } => {
                 let at_rest = walked.judged_at() == Some(Mark::Rest);
                 let has_no_new_unrest = walked.unrest.is_subset(unrest);

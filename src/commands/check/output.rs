@@ -3,13 +3,13 @@
 //!
 //! The simulator tries to follow that path, which gives a trace.
 
-use crate::arguments::Detail;
+use crate::output::remedies::explanation;
 use crate::terminal::interrupt::may_go_on;
 use harness::internal::check::FileSubject;
 use harness::internal::check::counterexample::{Counterexample, PathForm};
 use harness::internal::check::search::Answer;
 use harness::internal::check::stuck::StuckStates;
-use harness::internal::describe::run::failure_with;
+use harness::internal::describe::layout::{Layout, Paragraph};
 use harness::internal::invocation::Invocation;
 use model::checker::search::{Order, Stop};
 use remedies::Remedies;
@@ -29,21 +29,6 @@ use text::number::{counted, grouped};
 const FIRST_STEPS: usize = 8;
 const LAST_STEPS: usize = 30;
 
-/// Returns the text that `check` always prints about a search. `again` is the command that repeats it.
-pub(super) fn brief_text(
-    (answer, searched): (&Answer, Option<&Remedies>),
-    subject: &FileSubject<'_>,
-    invocation: &Invocation,
-    again: &str,
-    detail: Detail,
-) -> String {
-    if answer.judged.property.is_some() {
-        violation_text((answer, searched), subject, invocation, again)
-    } else {
-        proof_text(answer, subject, detail)
-    }
-}
-
 /// Looks for the cause of a counterexample. `None`: there is none, or it is not worth the time.
 pub(super) fn cause(answer: &Answer, subject: &FileSubject<'_>, is_for_page: bool) -> Option<Remedies> {
     let (found, trace) = answer.found.as_ref().zip(answer.trace())?;
@@ -53,24 +38,27 @@ pub(super) fn cause(answer: &Answer, subject: &FileSubject<'_>, is_for_page: boo
     Remedies::of_fixes(&found.closed_by, trace, &account).or_else(search).filter(|_| may_go_on())
 }
 
-/// Describes a search that has found no violation: what it proves, and what it does not.
-fn proof_text(answer: &Answer, subject: &FileSubject<'_>, detail: Detail) -> String {
+/// Describes a search that has found no violation: its bounds, and what it leaves open.
+pub(super) fn without_violation(answer: &Answer, subject: &FileSubject<'_>, is_verbose: bool) -> Layout {
     let judged = &answer.judged;
-    let mut text = format!("{}.\n", outcome::headline_about(judged, subject.only));
+    let mut text = String::new();
     if let Some(sentence) = outcome::never_happened(judged).filter(|it| !answer.proof.first_lines().contains(it)) {
         let _ = writeln!(text, "{sentence}");
     }
     text += &outcome::checked_cluster_line(subject.scenario, subject.profile);
     text += &answer.proof.first_lines();
     text += &changes_text(subject);
-    text += &answer.proof.lines(detail.verbose);
+    text += &answer.proof.lines(is_verbose);
     if let Some(stuck) = &answer.stuck {
         let _ = write!(text, "\n{}", stuck_text(stuck));
     }
-    if let Some(advice) = advice_without_violation(answer) {
-        let _ = writeln!(text, "What to do. {advice}");
+    Layout {
+        headline: outcome::headline_about(judged, subject.only),
+        story: text,
+        explanation: advice_without_violation(answer).map(Paragraph::of_advice).into_iter().collect(),
+        verdict: outcome::line(judged),
+        ..Layout::default()
     }
-    text + &outcome::line(judged)
 }
 
 /// Says how the engine differs from its profile. Empty: it does not.
@@ -111,12 +99,13 @@ fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
         {
             "Remove what prevents the abstract search, or omit --prove to get the verdict of the other searches."
         }
-        (None, _) if answer.proof.derived.is_some() => "Also run `leaselab simulate`, which uses the whole file.",
+        (None, CampaignVerdict::Holds) if answer.proof.derived.is_some() => return None,
+        (None, _) if answer.proof.derived.is_some() => "Run `leaselab gate`, which uses the whole file.",
         (None, CampaignVerdict::Holds) if judged.standing == Expectation::Expected => {
             if !answer.proof.releases.is_empty() || answer.stuck.is_some() || judged.not_exercised.is_empty() {
                 return None;
             }
-            "The proof does not cover a fault that never happened. Check what rules it out under [check] in the file."
+            "The result does not cover a fault that never happened. Check what rules it out under [check] in the file."
         }
         (None, CampaignVerdict::Holds) if judged.expected == CampaignVerdict::Violated => {
             "The scenario expects a violation. If you have fixed that problem, remove it from [expect] in the file."
@@ -125,59 +114,61 @@ fn advice_without_violation(answer: &Answer) -> Option<&'static str> {
             "The scenario file states a different state count. If you have changed the file or the lease code on \
              purpose, run .ci/renew in the clone of leaselab."
         }
-        (None, _) => "Do not rely on this search. The next line says why.",
+        (None, _) => "Do not rely on this search. The last line says why.",
     })
 }
 
-/// Describes a violation: what happened, who has found it, and what to do.
-fn violation_text(
+/// Describes a violation: what happened, why, what to do, and who has found it.
+pub(super) fn of_violation(
     (answer, searched): (&Answer, Option<&Remedies>),
     subject: &FileSubject<'_>,
     invocation: &Invocation,
     again: &str,
-) -> String {
+    is_verbose: bool,
+) -> Layout {
     let judged = &answer.judged;
     let account = answer.trace().and_then(|trace| Account::of_run(trace, &|| true).ok());
-    let mut first_lines =
-        outcome::checked_cluster_line(subject.scenario, subject.profile) + &answer.proof.first_lines();
+    let mut engine = outcome::checked_cluster_line(subject.scenario, subject.profile) + &changes_text(subject);
+    engine += &answer.proof.first_lines();
     if answer.proof.ballot.is_some() && judged.standing == Expectation::Undecided {
-        first_lines += "So the verdict is undecided.\n";
+        engine += "So the verdict is undecided.\n";
     }
-    let mut text = failure_with(judged, &first_lines, account.as_ref(), again) + "\n";
-    if let Some(cause) = searched.and_then(|it| it.cause.as_ref()) {
-        let _ = writeln!(text, "Its cause. {}\n", cause.text);
+    let mut layout = Layout::of_result(judged, account.as_ref(), &engine, again, is_verbose);
+    match answer.trace().zip(account.as_ref()).filter(|_| searched.is_some_and(|it| it.cause.is_some())) {
+        Some((trace, account)) => layout.explanation = explanation(trace, account, (searched, None), is_verbose),
+        None => layout.explanation.push(Paragraph::of_advice(&advice_about_violation(
+            answer,
+            subject,
+            invocation,
+            account.as_ref(),
+        ))),
     }
-    text += &changes_text(subject);
     if let Some(found) = &answer.found {
-        text += &answer.proof.finder_lines(answer.states());
+        let mut notes = answer.proof.finder_lines(answer.states(), is_verbose);
         if let PathForm::Trace(trace) = &found.form {
-            text.extend(trace.scenario.check.is_some().then(|| meaning_of_times(&trace.scenario)));
+            notes.extend(meaning_of_times(&trace.scenario, is_verbose));
         } else {
             // The simulator cannot follow the path, so there is no account, and the steps take its place.
-            let _ = writeln!(text, "{}", judged.why);
-            write_path(&mut text, found);
+            let _ = writeln!(layout.story, "{}", judged.why);
+            write_path(&mut layout.story, found);
         }
+        layout.notes.insert_str(0, &notes);
     }
-    let _ = write!(text, "\nWhat to do. {}", advice_about_violation(answer, subject, invocation, account.as_ref()));
-    if answer.trace().is_some() {
-        text += "Add `--report FILE` for an HTML report that looks for a cause and a fix.\n";
-    }
-    text
+    layout
 }
 
-/// Says why the steps to a violation can all have the same time.
-fn meaning_of_times(world: &Scenario) -> String {
-    match world.world_kind().zip(world.check.as_ref()) {
-        Some((kind, check)) if kind.is_scaled() && check.tick > 1 => {
-            format!(
-                "Each second of these steps stands for {} s of a real cluster, and many actions take no time.\n",
-                check.tick
-            )
+/// Says how to read the times of the steps. `None`: as they are.
+fn meaning_of_times(world: &Scenario, is_verbose: bool) -> Option<String> {
+    match world.world_kind().zip(world.check.as_ref())? {
+        (kind, check) if kind.is_scaled() && check.tick > 1 => Some(format!(
+            "Each second of these steps stands for {} s of a real cluster, and many actions take no time.\n",
+            check.tick
+        )),
+        _ if !is_verbose => None,
+        (kind, _) if kind.has_time() => {
+            Some("In this search, many actions take no time, so steps can share a timestamp.\n".to_owned())
         }
-        Some((kind, _)) if kind.has_time() => {
-            "In this search, many actions take no time, so steps can share a timestamp.\n".to_owned()
-        }
-        _ => "This search has no clock, so only the order of the steps matters.\n".to_owned(),
+        _ => Some("This search has no clock, so only the order of the steps matters.\n".to_owned()),
     }
 }
 
@@ -211,11 +202,9 @@ fn advice_about_violation(
         "Keep these steps from happening on your hosts, because leaselab's fixes to sanlock do not prevent them. If \
          you have changed leaselab's own code, look for the bug there first."
     } else {
-        return format!(
-            "The search shows that this can happen, but not how often. To try leaselab's fixes: {with_all_fixes}\n"
-        );
+        return format!("See whether leaselab's fixes prevent this: {with_all_fixes}");
     };
-    format!("{advice}\n")
+    advice.to_owned()
 }
 
 /// Counts the results of several searches, in sentences.

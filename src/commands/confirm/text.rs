@@ -228,7 +228,7 @@ fn next_command(finding @ Finding { word, origin, original, .. }: &Finding) -> S
         return String::new();
     }
     match origin {
-        Origin::Trace => format!("For an HTML report with the cause and remedies: leaselab report {word}\n"),
+        Origin::Trace => format!("For the cause and remedies: leaselab report {word}\n"),
         Origin::Scenario => {
             let command = command_for(&original.case(), word, &Invocation::default());
             format!("To see how it happens and what helps: {command}\n")

@@ -4,9 +4,10 @@ use super::baseline::Comparison;
 use super::real::Results;
 use super::review::finding::{self, Finding};
 use super::work::Work;
-use super::{green, pages, report};
+use super::{files, green, pages, report};
 use crate::files::destination::{Destination, is_folder};
 use crate::files::results::Outputs;
+use crate::output::layout::print_ending;
 use crate::output::scope;
 use crate::terminal::colour;
 use crate::terminal::interrupt::may_go_on;
@@ -140,7 +141,7 @@ impl Answer<'_> {
             screen.prose(&comparison.findings_text(is_verbose))?;
         }
         if is_red || !self.listed().is_empty() {
-            screen.prose(&report::details(file))?;
+            screen.prose(&report::details(file, is_verbose))?;
         }
         if let Some(real) = work.real.as_ref().filter(|real| real.is_complete(is_red)) {
             screen.prose(&real.not_exercised(self.results, checked))?;
@@ -159,11 +160,16 @@ impl Answer<'_> {
     /// Prints the first line, and the text that explains it.
     fn print_verdict(&self, is_interrupted: bool, screen: &mut Screen) -> Result<(), Misuse> {
         let (work, checked, seconds) = (self.work, &self.findings.checked, self.seconds);
+        let (table, is_verbose) = (files::text(checked, work.options.property), work.arguments.detail.verbose);
         screen.with_headline(colour::severity_if(self.is_red(), is_interrupted));
         if let Some(headline) = self.red_headline() {
             // Scripts and `--quiet` take only the first line, so it is never broken.
             screen.say(&format!("RED after {seconds} s: {}.\n", shown(&headline)))?;
-            return screen.prose(&report::red(checked, &self.findings.different));
+            if let Some(layout) = report::worst(checked, is_verbose) {
+                screen.prose(&format!("{}\n", layout.story))?;
+                print_ending(&layout, screen)?;
+            }
+            return screen.prose(&(report::others(checked, &self.findings.different) + &table));
         }
         let text = if is_interrupted {
             format!(
@@ -171,11 +177,11 @@ impl Answer<'_> {
                  The test has neither passed nor failed. Run it again, and let it finish.\n"
             )
         } else if let Some(real) = &work.real {
-            real.green(self.results, seconds) + &report::allowed_harm(checked)
+            real.green(self.results, seconds) + &table
         } else if !work.arguments.comparison.only.is_empty() {
             format!("GREEN after {seconds} s: no difference from the baseline.\n")
         } else {
-            green::text(self.findings, work.options, seconds, work.arguments.detail.verbose)
+            green::text(self.findings, work.options, seconds, &table, is_verbose)
         };
         screen.prose(&text)
     }

@@ -1,6 +1,6 @@
 //! The text of a green gate of the engine.
 
-use super::report;
+use super::files::has_row;
 use harness::internal::describe::stale;
 use harness::internal::gate::checked::GateCheck;
 use harness::internal::gate::findings::Findings;
@@ -14,8 +14,14 @@ use scenarios::conversations::{Conversation, conversations, conversations_of_san
 use std::fmt::Write as _;
 use text::number::{counted, grouped};
 
-/// Returns the text for a gate in which everything is as expected.
-pub(super) fn text(findings: &Findings<'_>, options: GateOptions, seconds: u64, is_verbose: bool) -> String {
+/// Returns the text for a gate in which everything is as expected. `table` has the rows of the user's files.
+pub(super) fn text(
+    findings: &Findings<'_>,
+    options: GateOptions,
+    seconds: u64,
+    table: &str,
+    is_verbose: bool,
+) -> String {
     let checked = &findings.checked;
     let verdicts = match checked.len() {
         0 => "no violation was found".to_owned(),
@@ -25,19 +31,25 @@ pub(super) fn text(findings: &Findings<'_>, options: GateOptions, seconds: u64, 
     let mut text = format!("GREEN after {seconds} s: {verdicts}.\n");
     let found =
         if options.property.is_none() && has_no_split_brain(checked) { "no split brain" } else { "nothing unexpected" };
-    let _ = writeln!(text, "The test has passed: leaselab saw {found}{}.", work_done(checked));
+    let needs_summary = is_verbose || checked.is_empty() || !checked.iter().all(has_row);
+    if needs_summary {
+        let _ = writeln!(text, "The test has passed: leaselab saw {found}{}.", work_done(checked));
+    }
     if checked.iter().flat_map(|check| &check.answer).any(|search| search.proof.ballot.is_some()) {
         text += "The abstract search of the ballot found no violation for two hosts.\n";
     }
     text += &accepted_violations(checked);
-    if let [one] = &checked[..] {
+    if let Some(one) = checked
+        .first()
+        .filter(|first| checked.len() == 1 || checked.iter().all(|it| has_row(it) && it.profile == first.profile))
+    {
         text += &if one.answer.is_some() {
             outcome::checked_cluster_line(one.scenario, one.profile)
         } else {
             outcome::engine_line(one.profile, None)
         };
     }
-    text += &report::allowed_harm(checked);
+    text += table;
     text += &stale::replaced(checked);
     text += &match findings.runs_of_budget {
         None => String::new(),
@@ -53,7 +65,7 @@ pub(super) fn text(findings: &Findings<'_>, options: GateOptions, seconds: u64, 
     if is_verbose {
         text += &further_work(findings);
     }
-    text + &limits(findings, options.depth)
+    text + &limits(findings, options.depth, is_verbose)
 }
 
 /// Counts the runs and searches, as the end of a sentence. Begins with a blank.
@@ -101,8 +113,8 @@ fn accepted_violations(checked: &[GateCheck<'_>]) -> String {
     });
     let Some((worst, rule)) = listed.min_by_key(|(_, rule)| rule.rank) else { return String::new() };
     let seen = match known.len() {
-        1 => "It found one failure, which passes because [expect] lists it. The failure is".to_owned(),
-        count => format!("It found {count} failures, which pass because [expect] lists them. The worst is"),
+        1 => "[expect] accepts a failure".to_owned(),
+        count => format!("[expect] accepts {count} failures. The worst is"),
     };
     format!("{seen} in {} ({}): {}.\n", shown(&worst.scenario), worst.engine(), rule.can)
 }
@@ -122,10 +134,12 @@ fn further_work(findings: &Findings<'_>) -> String {
 }
 
 /// Says what a green gate does not show.
-fn limits(findings: &Findings<'_>, depth: Depth) -> String {
+fn limits(findings: &Findings<'_>, depth: Depth, is_verbose: bool) -> String {
     let mut text = String::new();
     let limited = findings.checked.iter().filter(|check| check.scenario.limits_harm()).map(|check| &check.judged);
-    if let Some(rarity) = limited.min_by_key(|judged| judged.counts.seeds).and_then(outcome::rarity) {
+    if let Some(rarity) =
+        limited.min_by_key(|judged| judged.counts.seeds).and_then(outcome::rarity).filter(|_| is_verbose)
+    {
         let _ = writeln!(text, "{rarity}");
     }
     match &outcome::never_happened_in_each(findings.checked.iter().map(|check| &check.judged))[..] {
@@ -145,7 +159,7 @@ fn limits(findings: &Findings<'_>, depth: Depth) -> String {
         );
     }
     if depth == Depth::Quick {
-        text += "This was the quick test. Run it without --quick before you rely on it.\n";
+        text += "Run it without --quick before you rely on it.\n";
     }
     text
 }

@@ -5,14 +5,14 @@ use crate::commands::check;
 use crate::commands::simulate::answers::witness_command;
 use crate::terminal::interrupt::may_go_on;
 use harness::internal::campaigns::Subject;
+use harness::internal::describe::layout::{Layout, Paragraph};
 use harness::internal::describe::stale;
-use harness::internal::gate::checked::{GateCheck, own_harm};
+use harness::internal::gate::checked::GateCheck;
 use harness::internal::gate::plan::Depth;
 use harness::internal::gate::variation::Variation;
 use harness::internal::invocation::Invocation;
 use lease_core::printable::shown;
 use model::history::Property;
-use reports::harm::{HarmIn, how_to_forbid};
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use reports::{outcome, table};
 use scenarios::conversations::Different;
@@ -25,22 +25,6 @@ use text::number::counted;
 
 /// How many kinds of wrong verdicts are listed.
 const KINDS_MAX: usize = 6;
-
-/// Describes the harm in the user's scenarios that broke no rule, and how to forbid it. Empty: there is none.
-pub(super) fn allowed_harm(checked: &[GateCheck<'_>]) -> String {
-    let held = checked
-        .iter()
-        .filter(|check| !reports::tested::has_ended_early(&check.judged, &check.tested))
-        .map(|check| &check.judged);
-    let harm = own_harm(checked);
-    let lines = reports::harm::lines(&harm, held.clone());
-    if lines.is_empty() {
-        return String::new();
-    }
-    let text = lines.join("\n") + "\n";
-    let scenarios = checked.iter().filter(|check| check.harm.has_runs()).map(|check| check.scenario);
-    text + &how_to_forbid(&held.map(|judged| HarmIn::find(&harm, judged)).collect::<Vec<_>>(), scenarios)
-}
 
 /// Says how many traces have passed. Empty: none has.
 pub(super) fn passed_traces(checked: &[GateCheck<'_>]) -> String {
@@ -78,31 +62,34 @@ pub(super) fn red_headline(checked: &[GateCheck<'_>], different: &[Different], o
     }
 }
 
-/// Returns the text below the headline of a red gate: the account of the worst verdict, and how many verdicts there
-/// are of each kind.
-pub(super) fn red(checked: &[GateCheck<'_>], different: &[Different]) -> String {
+/// Returns the layout of the worst verdict of a red gate. Its headline is that of the gate.
+pub(super) fn worst(checked: &[GateCheck<'_>], is_verbose: bool) -> Option<Layout> {
     let wrong = wrong_ones(checked);
-    let mut text = String::new();
-    if let Some(worst) = wrong.first() {
-        let which = if wrong.len() > 1 { "This is the worst failure.\n" } else { "" };
-        let failure = worst.failure(&may_go_on);
-        // The first line of the gate already has the headline of a verdict that is not stale.
-        let repeated = if worst.is_stale() { String::new() } else { format!("{}.\n", worst.headline(&may_go_on)) };
-        let failure = failure.strip_prefix(repeated.as_str()).unwrap_or(&failure);
-        let _ = writeln!(text, "{which}{failure}");
-        text += &what_to_do(worst, &wrong);
+    let worst = wrong.first()?;
+    let mut layout = worst.layout(worst.account(&may_go_on), is_verbose, &may_go_on);
+    if !worst.is_stale() && layout.headline != worst.headline(&may_go_on) {
+        layout.story.insert_str(0, &format!("{}.\n", layout.headline));
     }
-    text += &kinds(&wrong);
+    if wrong.len() > 1 {
+        layout.story.insert_str(0, "This is the worst failure.\n");
+    }
+    layout.explanation.push(Paragraph::of_advice(&what_to_do(worst, &wrong)));
+    Some(layout)
+}
+
+/// Says how many wrong verdicts there are of each kind, and what else has made the gate red.
+pub(super) fn others(checked: &[GateCheck<'_>], different: &[Different]) -> String {
+    let mut text = kinds(&wrong_ones(checked));
     if let Some(first) = different.first() {
         let count = counted(different.len() as u64, "case");
         let _ = writeln!(text, "In {count}, leaselab deviates from the recording. The first is: {first}");
     }
-    text + stale::of_catalogue(checked, different) + &allowed_harm(checked)
+    text + stale::of_catalogue(checked, different)
 }
 
 /// Says what to do about the `wrong` verdicts, of which `worst` is described above this paragraph.
 fn what_to_do(worst: &GateCheck<'_>, wrong: &[&GateCheck<'_>]) -> String {
-    let mut text = format!("What to do. {}\n", first_step(worst));
+    let mut text = format!("{}\n", first_step(worst));
     if !worst.is_stale() {
         // `expect` finds a new cause from the file itself.
         let without_fixes = Invocation { behaviours: String::new(), ..worst.invocation.clone() };
@@ -150,7 +137,7 @@ fn first_step(worst: &GateCheck<'_>) -> &'static str {
         "If you have changed leaselab's code or a setting, look for the cause there. The command after \"Again:\" \
          reproduces the run."
     } else if judged.property.as_deref().and_then(Property::from_id).is_some() {
-        "The command after \"Again:\" looks for the cause and a remedy."
+        "Run the command after \"Again:\" for the cause and a remedy."
     } else {
         "The command after \"Again:\" reproduces this run, and shows its steps."
     }
@@ -187,10 +174,11 @@ fn kinds(wrong: &[&GateCheck<'_>]) -> String {
 }
 
 /// Says where the details are. `file` is the detailed report, if it was written.
-pub(super) fn details(file: Option<&Path>) -> String {
+pub(super) fn details(file: Option<&Path>, is_verbose: bool) -> String {
     match file {
         Some(file) => format!("Details: {}\n", file.display()),
-        None => format!("For detailed HTML reports: {} --report pages\n", command_line()),
+        None if is_verbose => format!("For detailed HTML reports: {} --report pages\n", command_line()),
+        None => String::new(),
     }
 }
 

@@ -2,7 +2,7 @@
 //! A plain `replay` falls back to this if its trace no longer fits the engine.
 
 use super::Arguments;
-use crate::output::account::print_account;
+use crate::output::layout::{print_ending, print_run};
 use crate::terminal::interrupt;
 use crate::terminal::screen::Screen;
 use harness::internal::describe::run::engine_of;
@@ -83,16 +83,16 @@ fn print(
             Replay::BySeed => "reran the recorded simulation, and searched its scenario for the same failure",
             _ => "replayed the recorded requests and faults, and reran the original simulation",
         };
+        let tried = if arguments.detail.verbose { format!("leaselab {tried}. ") } else { String::new() };
         screen.with_headline(Severity::Good).prose(&format!(
-            "The recorded failure no longer occurs.\n{engine}leaselab {tried}. It looked only for that \
-             failure and for split brains.\n"
+            "The recorded failure no longer occurs.\n{engine}{tried}The test looked only for that failure and for split brains.\n"
         ))?;
     } else {
         refresh_story(&mut run);
         let account = Account::of_run(&run, &interrupt::may_go_on).map_err(Misuse::new)?;
-        print_account(&account, &engine, &run.story, arguments.detail, screen)?;
-        screen.prose(&traces::note_about_seed(trace, run.digest))?;
-        screen.prose(&(account.ballot_line() + &account.faults_line()))?;
+        let mut layout = print_run((&account, &run.story), &engine, arguments.detail.verbose, screen)?;
+        layout.notes = traces::note_about_seed(trace, run.digest) + &account.faults_line();
+        print_ending(&layout, screen)?;
         is_own_failure = account.verdict.is_own_failure();
     }
     warnings.iter().try_for_each(|warning| screen.prose(&format!("{warning}\n")))?;

@@ -7,13 +7,14 @@ mod words;
 use crate::arguments::Detail;
 use crate::files::pages::About;
 use crate::files::runs::{RunFiles, write_run_files};
-use crate::output::account::print_account;
-use crate::output::remedies::print_advice;
+use crate::output::layout::{print_ending, print_run};
+use crate::output::remedies::explanation;
 use crate::output::remedies::search_cause;
 use crate::terminal::interrupt::may_go_on;
 use crate::terminal::screen::Screen;
 use harness::internal::campaigns::{CampaignOptions, Seeds, Subject};
 use harness::internal::describe::again::again;
+use harness::internal::describe::layout::{Layout, Paragraph};
 use harness::internal::describe::run::{DescribedRun, violating_case};
 use harness::internal::input::selection::load_file;
 use harness::internal::input::selection::word;
@@ -70,30 +71,41 @@ impl Answers<'_> {
         finished.run =
             finished.run.take().or_else(|| DescribedRun::run(case.as_ref()?, &crate::terminal::interrupt::may_go_on));
         let Finished { subject, judged, run, .. } = &*finished;
-        let mut engine = self.engine_lines(*subject, judged);
-        if !decides && judged.standing == Expectation::Unexpected {
-            engine += "The file names no profile, so this failure does not affect the exit status.\n";
+        let (engine, mut searched) = (self.engine_lines(*subject, judged), None);
+        let mut layout = match run {
+            Some(described) => self.print_run(described, judged, &engine, &mut searched, screen)?,
+            None => {
+                let (headline, harm) = self.opening(finished);
+                screen.prose(&format!(
+                    "{headline}.
+{engine}{harm}"
+                ))?;
+                Layout::default()
+            }
+        };
+        let has_cure =
+            searched.as_ref().is_some_and(|it| it.helpful.iter().any(|remedy| it.gate_command(remedy).is_some()));
+        layout.notes += &self.notes(finished, decides, has_cure);
+        // The headline says all of a result that simply holds.
+        if !self.is_alone || !holds_as_expected(judged) {
+            layout.verdict = outcome::line(judged);
         }
-        let mut searched = None;
-        if let Some(described) = run {
-            searched = self.print_run(described, judged, &engine, screen)?;
-        } else {
-            let (headline, harm) = finished.harm.opening(judged, self.options.property);
-            screen.prose(&format!("{headline}.\n{engine}{harm}"))?;
-        }
-        screen.prose(&self.evidence(finished))?;
-
         // If the user has interrupted the run, only its command can be given.
-        let Some(case) = run.as_ref().map(|described| described.run.head().case()).or(case) else { return Ok(()) };
-        let again = again(&case, self.invocation);
-        drop(case);
-        screen.prose(&format!("Again: {again}\n"))?;
+        let again = run.as_ref().map(|it| it.run.head().case()).or(case).map(|case| again(&case, self.invocation));
+        layout.commands.extend(again.iter().map(|again| {
+            format!(
+                "Again: {again}
+"
+            )
+        }));
+        print_ending(&layout, screen)?;
+        let Some(again) = again else { return Ok(()) };
         match &finished.run {
             Some(described) if finished.judged.counts.seeds > 0 => write_run_files(
                 &mut finished.judged,
                 &described.run,
                 About { searched: searched.as_ref(), ..About::new(&again) },
-                self.invocation,
+                self.detail.verbose.then_some(self.invocation),
                 self.run_files,
                 screen,
             ),
@@ -101,15 +113,16 @@ impl Answers<'_> {
         }
     }
 
-    /// Prints what happened in a run, why, what helps, and whether the real sanlock does the same. Returns the result of the
-    /// search for its cause, if there was one.
+    /// Prints what happened in a run, and then looks for its cause, which it leaves in `searched`. Returns the layout with
+    /// that cause, with what helps, and with what the real sanlock does.
     fn print_run(
         &self,
         DescribedRun { run, account, crash, .. }: &DescribedRun,
         judged: &CheckResult,
         engine: &str,
+        searched: &mut Option<Remedies>,
         screen: &mut Screen,
-    ) -> Result<Option<Remedies>, Misuse> {
+    ) -> Result<Layout, Misuse> {
         // The account of this run would read as an all-clear, so first say that the check is not as expected.
         if let Some(doubt) = outcome::doubt(judged).filter(|_| !account.is_incident) {
             screen.prose(&format!("{doubt}.\n"))?;
@@ -118,30 +131,26 @@ impl Answers<'_> {
         if judged.counts.seeds == 0 {
             screen.say("Up to the interrupt:\n")?;
         }
-        print_account(account, engine, &run.head().story, self.detail, screen)?;
-        let mut searched = None;
-        if !self.looks_longer && self.is_caused_by_settings(run.head()) {
-            self.print_advice_against_settings(&run.head().scenario, screen)?;
+        let (head, is_verbose) = (run.head(), self.detail.verbose);
+        let mut layout = print_run((account, &head.story), engine, is_verbose, screen)?;
+        if !self.looks_longer && self.is_caused_by_settings(head) {
+            layout.explanation = self.against_settings(&head.scenario);
         } else if !screen.is_quiet || self.looks_longer {
-            let own = &run.head().scenario;
-            let (word, given) = (harness::internal::input::selection::word(own), self.invocation.parsed_settings());
-            let file = self.without_settings.iter().find(|it| it.file == own.file).unwrap_or(own);
-            let is_plain = self.invocation.behaviours.is_empty() && run.head().mutant.is_none();
+            let (word, given) = (word(&head.scenario), self.invocation.parsed_settings());
+            let file = self.without_settings.iter().find(|it| it.file == head.scenario.file).unwrap_or(&head.scenario);
+            let is_plain = self.invocation.behaviours.is_empty() && head.mutant.is_none();
             let file = is_plain.then(|| remedies::UsersFile::new(&word, file, &given));
-            searched = search_cause(run, account, file, self.looks_longer, self.run_files.has_pages());
-            let longer = (!self.looks_longer).then(|| again(&run.head().case(), self.invocation) + " --root-causes");
-            print_advice(run, account, (searched.as_ref(), longer.as_deref()), self.detail, screen)?;
+            *searched = search_cause(run, account, file, self.looks_longer, self.run_files.has_pages());
+            let longer = (!self.looks_longer).then(|| again(&head.case(), self.invocation) + " --root-causes");
+            layout.explanation = explanation(head, account, (searched.as_ref(), longer.as_deref()), is_verbose);
         }
-        screen.lines(crash)?;
+        layout.explanation.extend((!crash.is_empty()).then(|| Paragraph::Verbatim(crash.clone())));
         let described = searched.as_ref().map_or(&[][..], Remedies::weak_points);
-        if let Some((paragraph, command)) = confirmed::of_run(run.head(), described) {
-            screen.prose(&format!("{paragraph}\n"))?;
-            if let Some(details) = confirmed::details(run.head()).filter(|_| self.detail.verbose) {
-                screen.prose(&format!("{details}\n"))?;
-            }
-            screen.prose(&format!("To try the sanlock installed here: {command}\n\n"))?;
+        if let Some((paragraph, command)) = confirmed::of_run(head, described).filter(|_| is_verbose) {
+            let details = confirmed::details(head).map_or(String::new(), |details| details + "\n");
+            layout.notes = format!("{paragraph}\n{details}To try the sanlock installed here: {command}\n\n");
         }
-        Ok(searched)
+        Ok(layout)
     }
 
     /// Whether a run breaks its scenario's limits on harm only because of `--set`: with the settings of the file, its
@@ -217,7 +226,7 @@ pub(crate) fn witness_command(scenario: &Scenario, judged: &CheckResult, invocat
     };
     let purpose = match advice {
         WitnessAdvice::Stale(_) => "To find other runs that show the expected failure",
-        _ => "If you accept this failure, list it as expected",
+        _ => "To accept this failure",
     };
     let is_searched = |seed: &u64| SEARCHED.contains(seed) || hard_cases::beside(scenario, &SEARCHED).contains(seed);
     let beyond = judged.seed.filter(|seed| !is_searched(seed) && judged.property.is_some());

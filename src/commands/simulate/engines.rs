@@ -65,13 +65,13 @@ impl<'a> Trial<'a> {
             Some(property) => {
                 let seed = judged.seed.filter(|_| judged.guided.is_none());
                 let seed = seed.map_or(String::new(), |seed| format!(", with seed {seed}"));
-                format!("There, {} ({property}{seed})", outcome::what_can_happen(property))
+                format!("{} ({property}{seed})", outcome::what_can_happen(property))
             }
             None if judged.property.is_some() => outcome::headline_of_assertion(judged).to_owned(),
-            None if judged.standing == Expectation::Expected => "It found no failure there".to_owned(),
-            None => format!("Its result there is: {}", judged.why),
+            None if judged.standing == Expectation::Expected => "no run failed".to_owned(),
+            None => judged.why.clone(),
         };
-        format!("For comparison, leaselab also simulated {}. {found}.\n", outcome::simulated(subject.profile))
+        format!("Second simulation, of {}: {found}.\n", outcome::simulated(subject.profile))
     }
 }
 

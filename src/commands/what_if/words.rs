@@ -57,8 +57,12 @@ pub(super) fn print(
     for caution in comparison.cautions().iter().chain(&comparison.kinds_of_lease) {
         screen.prose(&format!("\n{caution}"))?;
     }
+    if is_verbose { print_limits(ONLY_THIS, screen) } else { Ok(()) }
+}
+
+fn print_limits(text: &str, screen: &mut Screen) -> Result<(), Misuse> {
     screen.say("\n")?;
-    screen.titled("Not tested", ONLY_THIS)
+    screen.titled("Not tested", text)
 }
 
 /// `faults` has the sentences about the faults of the runs.
@@ -96,10 +100,10 @@ pub(super) fn print_sweep(
         }
     }
     sweep.warnings().iter().try_for_each(|warning| screen.prose(&format!("\n{warning}")))?;
-    screen.say("\n")?;
     let only =
         if sweep.files.len() > 1 { "The runs cover only these scenarios, and not your real hosts." } else { ONLY_THIS };
-    screen.titled("Not tested", &format!("{only} {}", sweep.caption()))
+    screen.prose(&format!("\n{}\n", sweep.caption()))?;
+    if is_verbose { print_limits(only, screen) } else { Ok(()) }
 }
 
 /// Returns the length of the scenario's outage, in words. `None`: it has not exactly one, or its end is unknown.

@@ -1,7 +1,7 @@
 //! `expect --renew`, and `expect` for a world: updates stale seeds and state counts, in all files or in none.
 
 use super::Arguments;
-use crate::files::scenarios::file_to_rewrite;
+use crate::files::rewrite::Rewrite;
 use crate::terminal::interrupt;
 use crate::terminal::progress::Progress;
 use crate::terminal::screen::Screen;
@@ -54,10 +54,8 @@ pub(super) fn run(
         }
     }
     drop(progress);
-    let destinations = changed.iter().map(|(old, _)| file_to_rewrite(old)).collect::<Result<Vec<_>, _>>()?;
-    for (file, (_, text)) in destinations.iter().zip(&changed) {
-        file.write_text(text)?;
-    }
+    let rewrites = changed.iter().map(|(old, text)| Rewrite::new(old, text)).collect::<Result<Vec<_>, _>>()?;
+    rewrites.iter().try_for_each(Rewrite::write)?;
     screen.lines(&format!("Renewed {} of {}.\n{report}", changed.len(), counted(files.len() as u64, "file")))?;
     if !long.is_empty() {
         screen.prose("These long searches were skipped, so their counts and expectations may be stale:\n")?;

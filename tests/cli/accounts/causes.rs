@@ -1,6 +1,7 @@
 //! Files whose cause or advice was once wrong.
 
 use crate::support::own_file::edit;
+use crate::support::own_file::with_file;
 use crate::support::{assert_has, cases, folder, read, run, unwrapped};
 
 /// Returns the output of a failing simulation, after the gate that it names has passed.
@@ -89,4 +90,31 @@ fn check_names_the_bug_and_its_program() {
     edit(&folder, |text| text.replace("\"45s\"", "\"150s\""));
     assert_has(&run(&folder, "check my.toml --report out.html", 1), &["libvirt resumes a paused VM"]);
     assert_lacks(&read(&folder.join("out.html")), "sanlock needs a fix");
+}
+
+#[test]
+#[ignore = "slow"]
+fn only_an_outage_that_the_vm_had_is_its_cause() {
+    let start = "run = { profile = \"sanlock_5_1\", duration = \"12min\" }\ncluster = { hosts = 2 }\n\
+        vm = [{ name = \"db\", on = \"A\", lease = \"R1\" }]\n";
+    let crash = r#"{ at = "4min", host = "A", do = "power-loss" }"#;
+    let elsewhere = r#"{ at = "3min", do = "cut", storage = "s2", lasts = "400s" }"#;
+    for rest in [
+        format!("event = [{crash}]\nexpect.max_downtime = \"500ms\""),
+        format!(
+            "storage = [{{ name = \"s1\" }}, {{ name = \"s2\" }}]\nevent = [{elsewhere}, {crash}]\nexpect.max_downtime = \"130s\""
+        ),
+    ] {
+        let text = run(&with_file("unrelated-outage", &format!("{start}{rest}")), "simulate my.toml --seeds 2", 1);
+        assert_has(&text, &["io_timeout"]);
+        assert_lacks(&text, "The storage was away");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_quiet_check_writes_the_cause_into_its_page() {
+    let folder = cases("causes-quiet", "new-user");
+    run(&folder, "check vm-outage.toml --set outage=150s --report page.html --quiet", 1);
+    assert_has(&read(&folder.join("page.html")), &["libvirt resumes a paused VM"]);
 }

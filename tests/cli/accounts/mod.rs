@@ -2,6 +2,7 @@
 
 mod agree_with_trace;
 mod causes;
+mod deciding_steps;
 mod remedies;
 mod steps;
 mod subjects;

@@ -126,7 +126,7 @@ fn a_split_brain_of_a_vm_has_both_faults_the_second_copy_and_advice() {
     ];
     assert_in_order(
         &text,
-        &[&steps[..], &["if the scenario sets none", "or reboot the host", "If you accept this failure"]].concat(),
+        &[&steps[..], &["if the scenario sets none", "or reboot the host", "To accept this failure"]].concat(),
     );
 
     let page = read(&folder.join("page.html"));

@@ -89,7 +89,8 @@ pub(crate) fn run(folder: &Path, arguments: &str) -> String {
         .split(' ')
         .any(|word| ["doctor", "list", "status", "--verbose", "--root-causes", "-"].contains(&word));
     for line in output.lines().filter(|line| !may_be_wide && line.chars().count() > 80) {
-        let is_verdict = line.starts_with("found: ") || line.starts_with("RED after ");
+        let is_verdict =
+            line.starts_with("found: ") || line.starts_with("RED after ") || crate::support::is_verdict_line(line);
         assert!(line.contains("leaselab ") || is_verdict, "leaselab {arguments}: too wide: {line}");
     }
     output

@@ -39,7 +39,8 @@ fn the_findings_of_the_readme_have_the_evidence_that_it_states() {
     let rows = readme.table("What leaselab has found");
     assert_eq!(rows.len(), findings::ALL.iter().filter(|finding| finding.report.is_some()).count());
     for row in rows {
-        let finding = findings::ALL.iter().find(|finding| finding.scenario == row[0]).expect(row[0]);
+        let finding =
+            findings::ALL.iter().find(|finding| row[0].split(' ').next() == Some(finding.scenario)).expect(row[0]);
         assert!(finding.cluster.iter().any(|run| run.is_shown), "{}", row[0]);
         assert!(row[1].contains(&format!("reports/{}.md", finding.report.expect(row[0]))), "{}", row[0]);
     }
@@ -118,5 +119,17 @@ fn the_state_counts_without_a_reduction_are_current() {
         }
         let [old, new] = [row.join(" | "), found.join(" | ")].map(|cells| format!("| {cells} |").replace("  ", " "));
         assert!(old == new || page.renew(&old, &new), "{}: expected {new}. {RENEW}", page.name);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_command_of_each_finding_in_the_readme_shows_it() {
+    for row in Page::read("README.md").table("What leaselab has found") {
+        let headline = crate::support::run(crate::support::root(), &format!("simulate {} -q", row[0]), 0);
+        assert!(
+            headline.starts_with("Two hosts owned") || headline.contains("after host B had activated it"),
+            "{headline}"
+        );
     }
 }

@@ -14,8 +14,8 @@ fn answer_page_and_json_have_the_rules_the_bounds_and_what_is_left_out() {
     assert_eq!(output.status.code(), Some(0), "{}", transcript(&output));
     let (answer, page) = (unwrapped(&stdout(&output)), read(&folder.join("page.html")));
     for words in [
-        "The model checker stateright explored every interleaving",
-        "The search of this world was exhaustive, and proves",
+        "Searched by stateright: every interleaving",
+        "These invariants hold within those bounds",
         "Two hosts never hold the lease at once",
         "2 hosts request one lease, once each. Disk Paxos elects its owner",
         "a write that times out, and lands later or never (once)",
@@ -42,9 +42,9 @@ fn one_derived_world_does_not_speak_for_its_file() {
 
 #[test]
 fn a_world_with_time_says_which_io_takes_none_and_who_has_searched() {
-    let answer = unwrapped(&stdout(&leaselab("check check-role-daemon-kills")));
+    let answer = unwrapped(&stdout(&leaselab("check check-role-daemon-kills -v")));
     for words in [
-        "leaselab's own model checker",
+        "Searched by leaselab's own checker",
         "slow I/O during an acquire",
         "any host but the first",
         "different io_timeouts",
@@ -67,7 +67,7 @@ fn a_property_is_searched_past_the_violations_of_others() {
         assert_eq!(leaselab_in(folder, "replay found.trace --strict").status.code(), Some(0));
     }
     let only = stdout(&leaselab("check check-host-ids-equal --property I-GEN"));
-    assert!(only.starts_with("I-GEN is not violated in any of"), "{only}");
+    assert!(only.starts_with("No violation of I-GEN within the bounds"), "{only}");
     assert_misuse(&leaselab("check check-host-ids-equal --property I-EX"), &["I-HOSTID, I-GEN", "found I-EX"]);
 }
 

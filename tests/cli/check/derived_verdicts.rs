@@ -98,7 +98,10 @@ fn another_split_brain_is_never_as_expected() {
 fn a_split_brain_without_a_fault_is_red_with_the_seconds_of_the_file() {
     for (name, io_timeout) in [("newcomer-37", 37), ("sharer-not-seen", 10)] {
         let folder = with_case(name);
-        assert_has(&run(&folder, "check my.toml --trace my.trace", 1), &["Two hosts owned", "and I/O delays"]);
+        assert_has(
+            &run(&folder, "check my.toml --trace my.trace", 1),
+            &["Two hosts owned", "stays within the file's fault types"],
+        );
         assert_has(&read(&folder.join("my.trace")), &[&format!("io_timeout = {io_timeout}")]);
         run(&folder, "gate my.trace", 1);
     }
@@ -193,11 +196,11 @@ fn a_lease_with_its_own_sector_is_refused_in_a_world_with_time() {
 #[ignore = "slow"]
 fn a_counterexample_is_presented_as_model_checking() {
     let folder = folder("verdicts-page");
-    let text = run(&folder, "check ROOT/examples/three-faults.toml --set io_timeout=12 --report my.html", 0);
+    let text = run(&folder, "check ROOT/examples/three-faults.toml --set io_timeout=12 --report my.html -v", 0);
     for shown in [text, read(&folder.join("my.html"))] {
-        assert_has(&shown, &["model check of", "Invariants checked", " states)", "Bounds of"]);
+        assert_has(&shown, &["odel check of", "Invariants checked", "Searched by stateright", "Bounds of"]);
         assert_has(&shown, &["had waited only io_timeout for it", "so it saw a free lease"]);
-        assert!(["Simulated run", "a simulation", "[run] duration"].iter().all(|words| !shown.contains(words)));
+        assert!(["Simulated run", "Simulation of", "[run] duration"].iter().all(|words| !shown.contains(words)));
     }
 }
 

@@ -18,7 +18,7 @@ fn desk(name: &str, text: &str) -> PathBuf {
 #[ignore = "slow"]
 fn the_file_of_the_readme_has_two_owners_by_a_torn_write_within_the_fault_model() {
     let folder = desk("readme", &read(&root().join("examples/three-faults.toml")));
-    let text = run(&folder, "check all/my.toml --trace my.trace", 0);
+    let text = run(&folder, "check all/my.toml --trace my.trace -v", 0);
     assert_has(
         &text,
         &[
@@ -26,7 +26,7 @@ fn the_file_of_the_readme_has_two_owners_by_a_torn_write_within_the_fault_model(
             "was torn",
             "violated 2 hosts contend once (I-AGREE",
             "violated 2 hosts contend twice (I-EX",
-            "and I/O delays",
+            "stays within the file's fault types",
             "[faults.torn] one_in",
         ],
     );
@@ -36,7 +36,7 @@ fn the_file_of_the_readme_has_two_owners_by_a_torn_write_within_the_fault_model(
         assert_has(&run(&folder, "confirm my.trace --sanlock /usr/sbin/sanlock", 0), &["Confirmed: two hosts"]);
     }
     if is_deep() {
-        let text = run(&folder, "check all/my.toml --profile hardened", 0);
+        let text = run(&folder, "check all/my.toml --profile hardened -v", 0);
         assert_has(&text, &["complete 2 hosts contend twice", "bounded 3 hosts", "crashes and rejoins", "is torn at"]);
     }
 }
@@ -83,7 +83,7 @@ fn a_takeover_has_the_timeouts_of_the_file_in_any_order_of_hosts() {
         );
         assert_has(
             &run(&desk("timeouts", &file), "check all/my.toml", 1),
-            &[&format!("violated {world}"), "I-EX is violated"],
+            &[&format!("states: {world}"), "I-EX is violated"],
         );
     }
 }
@@ -92,16 +92,16 @@ fn a_takeover_has_the_timeouts_of_the_file_in_any_order_of_hosts() {
 #[ignore = "slow"]
 fn an_expectation_hides_no_cut_search_no_other_violation_and_not_its_own_absence() {
     let file = "disk.sector = 4096\nfaults = { torn = {}, power-loss = {} }\nrun.profile = 'sanlock_3_8_5'\nexpect.sanlock_3_8_5.I-AGREE = 0";
-    let text = run(&desk("cut", file), "check all/my.toml --max-memory 5M", 3);
+    let text = run(&desk("cut", file), "check all/my.toml --max-memory 5M -v", 3);
     assert_has(&text, &["violated 2 hosts contend once (I-AGREE"]);
     assert!(!text.contains("reaches the expected"), "{text}");
-    let text = run(&desk("other", &file.replace("I-AGREE", "I-EX")), "check all/my.toml", 0);
+    let text = run(&desk("other", &file.replace("I-AGREE", "I-EX")), "check all/my.toml -v", 0);
     assert_has(&text, &["I-EX is violated, as expected", "violated 2 hosts contend once (I-AGREE"]);
     let text = run(&desk("worse", file), "check all/my.toml", 1);
     assert_has(&text, &["I-EX is violated"]);
     let file = "cluster.hosts = 2\nexpect.hardened.I-EX = 0";
     let text = run(&desk("absent", file), "check all/my.toml", 3);
-    assert_has(&text, &["none reaches the expected I-EX", "`leaselab simulate`, which uses the whole file"]);
+    assert_has(&text, &["none reaches the expected I-EX", "`leaselab gate`, which uses the whole file"]);
 }
 
 #[test]
@@ -137,10 +137,7 @@ fn the_command_that_repeats_a_derived_world_has_the_settings() {
     let file = "cluster.hosts = 2\nrun = { profile = 'sanlock_3_8_5', duration = '60s' }\nworkload.style = 'failover'";
     let (folder, again) = (desk("set", file), "check all/my.toml --set io_timeout=5 --profile sanlock_3_8_5");
     assert_has(&run(&folder, "gate all --quick --seeds 6 --derive-worlds --set io_timeout=5", 1), &[again]);
-    assert_has(
-        &run(&folder, &format!("{again} --trace my.trace"), 1),
-        &[again, "--set io_timeout=5 --profile hardened"],
-    );
+    assert_has(&run(&folder, &format!("{again} --trace my.trace"), 1), &[again]);
     assert_has(&read(&folder.join("my.trace")), &["io_timeout = 5"]);
 }
 

@@ -26,7 +26,7 @@ fn a_pass_states_its_hosts_faults_and_assumptions() {
     for key in ["faults", "assumptions", "not_covered"] {
         proof[key].as_array().unwrap().iter().for_each(|words| assert_has(&checked.text, &[words.as_str().unwrap()]));
     }
-    assert_has(&checked.text, &["This is not a proof", "Worlds searched by stateright"]);
+    assert_has(&checked.text, &["This is not a proof", "Searched by stateright"]);
 }
 
 #[test]

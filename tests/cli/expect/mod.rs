@@ -1,3 +1,4 @@
 //! Tests `expect`.
 
+mod keeps_the_file;
 mod renewal;

@@ -17,7 +17,7 @@ fn a_fault_without_effect_gets_its_reason_and_set_mends_that() {
     for (command, status) in
         [("simulate my.toml --profile hardened --seeds 4", 3), ("gate my.toml --quick --seeds 6", 1)]
     {
-        assert_has(&run(&folder, command, status), &["Faults that took effect", "Set sector = 4096"]);
+        assert_has(&run(&folder, command, status), &["Faults", "Set sector = 4096"]);
     }
     let text =
         run(&folder, "simulate my.toml --profile hardened --seeds 4 --set sector=4096,power-loss=off,io-error=50", 0);
@@ -30,8 +30,8 @@ fn a_fault_without_effect_gets_its_reason_and_set_mends_that() {
     assert_has(&run(&desk("one-fault"), "simulate my.toml --seed 1", 0), &["disabled slow-io", "mix = \"uniform\""]);
 
     let text = run(&folder, "simulate my.toml --set sector=4096 --seed 28 --report page.html", 0);
-    assert_has(&text, &["The file names no profile", "Faults that took effect in this run: 1 torn."]);
-    assert_has(&run(&folder, "replay page.html", 0), &["Faults that took effect in this run: 1 torn."]);
+    assert_has(&text, &["The file names no profile", "Faults: 1 torn."]);
+    assert_has(&run(&folder, "replay page.html", 0), &["Faults: 1 torn."]);
     assert_has(&read(&folder.join("page.html")), &["class='io torn'", "torn write</span>", "(version 1) was torn"]);
     // After the overlap of the finding, host B gets the lease that host C still uses.
     let page = read(&folder.join("page.html"));

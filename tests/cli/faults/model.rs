@@ -51,7 +51,10 @@ fn a_world_has_reads_that_time_out_or_says_that_it_has_none() {
     if is_wide() {
         assert_has(&run(&folder, "check my.toml", 1), &["I-EX is violated"]);
     }
-    assert_has(&run(&folder, "check check-ballots-2 --without retract --bfs", 0), &["such as a read that times out ("]);
+    assert_has(
+        &run(&folder, "check check-ballots-2 --without retract --bfs -v", 0),
+        &["leaves out", "; a read that times out;"],
+    );
     run(&folder, "check check-ballots-2-errors --without retract --property I-EX", 1);
 }
 

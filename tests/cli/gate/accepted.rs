@@ -182,7 +182,10 @@ fn expect_keeps_the_notation_of_the_witnesses() {
         let file = |last: &str| format!("{HANG_UP}{header}\n{prefix}I-EX = 0\n{prefix}{last}\n");
         let folder = with_file("notation", &file("I-INDEX = 0"));
         run(&folder, "expect my.toml --seeds 1", 0);
-        assert_eq!(read(&folder.join("my.toml")), file("split_brain_causes = [\"client_gone\"]"));
+        let (added, written) =
+            (format!("{prefix}split_brain_causes = [\"client_gone\"]\n"), read(&folder.join("my.toml")));
+        assert!(written.contains(&added), "{written}");
+        assert_eq!(written.replace(&added, ""), format!("{HANG_UP}{header}\n{prefix}I-EX = 0\n"));
     }
 }
 

@@ -4,6 +4,7 @@
 use crate::support::{
     LEASELAB, depth, folder, is_deep, json, leaselab_in, output, printed, read, sample, stdout, unwrapped, width,
 };
+use scenarios::ProfileName;
 use scenarios::{Claim, RandomStream, Trace};
 use std::path::Path;
 
@@ -66,7 +67,7 @@ heal = false
 pub(crate) const CALM: &str = "[cluster]\nhosts = 1\n[run]\nduration = \"30s\"\nheal = false\n";
 
 /// The beginning of the line that says what was simulated.
-const SIMULATION: &str = "This is a simulation of ";
+const SIMULATION: &str = "Simulation of ";
 
 pub(crate) fn write(folder: &Path, name: &str, text: &str) {
     std::fs::write(folder.join(name), text).expect("it can be written");
@@ -140,7 +141,12 @@ fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
             assert_ne!(run.status.code(), Some(2), "{context}");
 
             // The JSON says what was found. The answer must be about its worst result.
-            let engine = text.lines().take(3).find_map(|line| line.strip_prefix(SIMULATION)?.rsplit(['(', ')']).nth(1));
+            let named = text.lines().take(3).find_map(|line| line.strip_prefix(SIMULATION)?.strip_suffix('.'));
+            let engine = ProfileName::ALL
+                .into_iter()
+                .chain([ProfileName::Sanlock51])
+                .find(|it| named == Some(&reports::outcome::simulated(*it)))
+                .map(ProfileName::id);
             let engine = engine.unwrap_or_else(|| panic!("the first lines name no engine: {context}"));
             let document = json(&folder.join("run.json"));
             let results = ["results", "in_production"].map(|key| &document[key][0]);
@@ -261,7 +267,8 @@ fn a_pass_is_stated_once_and_says_whether_a_holder_was_hit() {
     let early =
         answer("[[event]]\nat = \"21s\"\nhost = \"A\"\ndo = \"cut\"\nlasts = \"1s\"\n[cluster]\nstarts = \"10s\"\n");
     assert!(early.contains("No fault hit a host that held a lease in any of 12 runs"), "{early}");
-    assert!(early.contains("fewer than 1 in 4 further runs would fail"), "{early}");
+    let details = || crate::support::run(&folder, "simulate mine.toml --seeds 0..12 -v", 0);
+    crate::support::assert_has(&details(), &["fewer than 1 in 4 further runs would fail"]);
     assert!(
         early.starts_with("No invariant was violated")
             && !early.contains("no violation")
@@ -270,7 +277,8 @@ fn a_pass_is_stated_once_and_says_whether_a_holder_was_hit() {
     let aimed = answer(
         "[[event]]\nafter = \"grant\"\nat = \"1s\"\ndo = \"cut\"\nlasts = \"1s\"\n[workload]\nhold = \"9s\"\nzero_hold_one_in = 0\n",
     );
-    assert!(aimed.contains("A fault hit a host that held a lease in 12 of 12 runs"), "{aimed}");
+    assert!(!aimed.contains("No fault hit"), "{aimed}");
+    crate::support::assert_has(&details(), &["A fault hit a host that held a lease in 12 of 12 runs"]);
     assert!(answer("").contains("This scenario injects no faults"));
 }
 

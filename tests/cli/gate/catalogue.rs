@@ -46,7 +46,7 @@ fn a_seed_that_only_the_deep_gate_finds_can_be_pinned() {
     let (status, quick) = gate("pinned = [74]", "--quick");
     assert!(status == Some(1) && quick.contains("--seed 74") && !quick.contains("`pinned`"), "{quick}");
 
-    assert!(gate("", "--seeds 70..74").1.contains("no split brain in 4 simulated runs"));
+    assert!(gate("", "--seeds 70..74 -v").1.contains("no split brain in 4 simulated runs"));
     for (expect, seeds) in [("", "--seeds 69..75"), ("pinned = [74]", "--seeds 80..82")] {
         let (status, chosen) = gate(expect, seeds);
         assert!(status == Some(1) && chosen.contains("--seed 74"), "{chosen}");

@@ -189,7 +189,8 @@ fn a_fault_that_tests_nothing_gets_a_warning_although_another_hits() {
     assert!(run(&honest, "simulate my.toml --seeds 2", 0).contains("was still in effect at the end"));
     let text = format!("{DB}[[event]]\nat = \"100s\"\ndo = \"cut\"\nlasts = \"5s\"\n[expect]\nnever = [\"kill\"]\n");
     let answer = run(&desk("whole", &text), "gate my.toml --quick", 0);
-    assert!(!answer.contains("tested") && answer.contains("fewer than 1 in 13 further runs"), "{answer}");
+    assert!(!answer.contains("tested"), "{answer}");
+    assert!(run(&desk("whole", &text), "gate my.toml --quick -v", 0).contains("fewer than 1 in 13 further runs"));
 }
 
 #[test]
@@ -341,7 +342,7 @@ fn removing_the_device_leaves_a_file_untested_only_if_the_fence_is_its_sole_faul
         );
         let folder = desk("unfenced", &text);
         let said = run(&folder, "what-if my.toml --set power_management=none --seeds 2", 0);
-        assert_eq!(said.contains("power_management=none was not tested"), status == 3, "{said}");
+        assert_eq!(said.contains("Not tested with power_management=none"), status == 3, "{said}");
         run(&folder, "simulate my.toml --set power_management=none --seeds 0..2", status);
     }
 }
@@ -372,7 +373,7 @@ fn the_real_sanlock_is_judged_by_the_users_file() {
     let short = "[cluster]\nhosts = 1\n[run]\nduration = \"70s\"\nheal = false\n[workload]\nprocesses = 1\nhold = \"1h\"\n\
         [[event]]\nafter = \"grant\"\ndo = \"cut\"\nlasts = \"90s\"\n[expect]\nnever = [\"kill\"]\n";
     assert!(run(&desk("real", short), &gate, 1).contains("I-UP is violated"));
-    assert!(run(&desk("real", &short.replace("90s", "30s")), &gate, 0).contains("lease was down"));
+    assert!(run(&desk("real", &short.replace("90s", "30s")), &gate, 0).contains("longest downtime"));
     run(root(), &format!("gate daemon-crash --quick --sanlock {SANLOCK}"), 0);
 }
 

@@ -29,7 +29,7 @@ fn the_self_test_is_one_line_and_no_verdict() {
     let folder = desk("own-gate-self-test");
     let text = run(&folder, "gate calm.toml --quick --seeds 6 --report pages --junit gate.xml --json gate.json", 0);
     assert!(text.contains("the verdict is as expected") && !text.contains("conversation"), "{text}");
-    assert!(text.contains("The test has passed") && !text.contains("Self-test"), "{text}");
+    assert!(text.contains("calm 6 0") && !text.contains("Self-test"), "{text}");
     assert_eq!(run(&folder, "gate calm.toml --quick --seeds 6 --verbose", 0).matches("Self-test passed").count(), 1);
     let (page, junit) = (read(&folder.join("pages/index.html")), read(&folder.join("gate.xml")));
     assert!(page.contains("Self-test passed") && !page.contains("canary") && !page.contains(">hardened</t"));
@@ -103,7 +103,7 @@ fn the_gate_names_the_harm_that_no_file_forbids() {
         [("outage.toml --report pages", 0), ("outage.toml crash.toml", 1), ("vm-storage-loss --set io_timeout=10", 0)]
     {
         let text = run(&folder, &format!("gate --quick --seeds 6 {words}"), status);
-        assert!(text.contains("sanlock killed "), "{text}");
+        assert!(text.contains("split brains kills") && text.contains("add [\"kill\""), "{text}");
     }
     assert!(read(&folder.join("pages/index.html")).contains("sanlock killed "));
 }

@@ -23,7 +23,7 @@ fn green_gate_says(file: &str, options: &str, words: &str) {
 
 #[test]
 fn a_setting_that_the_lockspace_overrides_is_named() {
-    green_gate_says("lockspace-timeout", "--quick --set io_timeout=5", "io_timeout has no effect here");
+    green_gate_says("lockspace-timeout", "--quick", "io_timeout has no effect here");
 }
 
 #[test]

@@ -24,7 +24,7 @@ fn a_new_scenario_of_each_kind_runs_and_hits_a_holder() {
     for options in ["lease", "vm --hosts 2 --io-timeout 20", "cluster --hosts a\"{b},ü --vms db,web,x\\y"] {
         let written = leaselab_in(&folder, &format!("scenario new {options} -o my.toml --force"));
         let [command] = &suggested(&stdout(&written))[..] else { panic!("{}", printed(&written)) };
-        let answer = shell(&folder, &format!("{command} --seeds 0..10"));
+        let answer = shell(&folder, &format!("{command} --seeds 0..10 -v"));
         let text = printed(&answer);
         assert!(answer.status.success() && unwrapped(&text).contains("in 10 of 10 runs"), "{options}: {text}");
     }
@@ -88,7 +88,7 @@ fn a_shrunk_trace_is_red_with_the_real_sanlock() {
         let folder = folder("regression-test-real");
         simulate_and_shrink(&folder, CRASH, 0);
         let real = run(&folder, &format!("replay small.trace --expect holds --sanlock {SANLOCK}"), 1);
-        assert!(real.contains("a simulation in which the real sanlock"), "{real}");
+        assert!(real.contains("Simulation with the real sanlock"), "{real}");
     }
 }
 

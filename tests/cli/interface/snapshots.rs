@@ -22,8 +22,7 @@ fn simulate_explains_two_owners() {
         expect![[r#"
             status 0
             Two hosts owned the same lease for 77 seconds.
-            This is a simulation of sanlock 3.8.5 (sanlock_3_8_5).
-            From 5:22 to 6:39, host A and host C both used lease R1.
+            Simulation of sanlock 3.8.5.
 
               1. 4:02  Host A acquired lease R1.
               2. 4:40  sanlock was killed on host A. The programs there kept running.
@@ -40,18 +39,11 @@ fn simulate_explains_two_owners() {
             scenario sets none.
 
             What to do. Before sanlock starts again on a host, end every program there that
-            uses a lease, or reboot the host. This advice was not tested on this run.
+            uses a lease, or reboot the host. This advice was not tested.
 
-            The fix for sanlock. The code must wait after a restart until its old leases
-            have expired, unless the whole host has rebooted.
-
-            The real sanlock 3.8.5, 3.9.5 and 5.1.1 failed in the same way, on a simulated
-            disk. It was also seen on emulated hosts that run the real programs.
-            To try the sanlock installed here: leaselab confirm daemon-crash --property I-EX
-
-            The scenario accepts this failure under [expect], so it counts as exit status 0.
+            [expect] accepts this failure, so the exit status is 0.
+            Faults: 1 kill-daemon.
             daemon-crash (sanlock_3_8_5), seed 0: I-EX is violated, as expected
-            Faults that took effect in this run: 1 kill-daemon.
             Again: leaselab simulate daemon-crash --profile sanlock_3_8_5 --seed 0
         "#]],
     );
@@ -64,7 +56,7 @@ fn simulate_explains_two_copies_of_a_machine() {
         expect![[r#"
             status 0
             Two copies of db wrote to one disk.
-            This is a simulation of VMs that start without their leases (without_leases).
+            Simulation of VMs that start without their leases (without_leases).
             From 2:36 to the end of the run at 17:37, db ran on both host A and host C. At
             2:37, the old copy of db on host A wrote to its disk, although db had started on
             host C. This can destroy its file systems.
@@ -81,12 +73,11 @@ fn simulate_explains_two_copies_of_a_machine() {
             from starting it.
 
             What to do. Give the VM a lease. A second copy then cannot start while the first
-            one holds it. With this change, the simulated run no longer fails. leaselab also
-            tried it in 8 gate runs; none failed.
+            one holds it. This passed 8 gate runs.
 
-            The scenario accepts this failure under [expect], so it counts as exit status 0.
+            [expect] accepts this failure, so the exit status is 0.
+            Faults: 1 confirm-rebooted, 1 cut-link.
             vm-false-confirmation (without_leases), seed 92: I-ONE is violated, as expected
-            Faults that took effect in this run: 1 confirm-rebooted, 1 cut-link.
             Again: leaselab simulate vm-false-confirmation --profile without_leases --seed 92
         "#]],
     );
@@ -99,7 +90,7 @@ fn simulate_explains_a_failover() {
         expect![[r#"
             status 0
             db was killed when host A lost its storage.
-            This is a simulation of sanlock with leaselab's own fixes (hardened).
+            Simulation of sanlock with leaselab's own fixes (hardened).
             db was down for 2 min 17 s, from 1:30 to 3:47.
             sanlock killed 1 VM.
 
@@ -110,13 +101,8 @@ fn simulate_explains_a_failover() {
               4. 3:47  db began to run on host B.
               5. 6:30  The storage of host A responded again.
 
-            What to do. If you cannot accept this downtime, `leaselab what-if` shows whether
-            other settings shorten it.
-
-            sanlock kills to prevent a split brain, so a kill fails a run only if you forbid
-            it: set never = ["kill"] or max_downtime under [expect] in the scenario.
-            Faults that took effect in this run: 1 cut.
-            A fault hit a host that ran a VM or held a lease in this run.
+            To fail for such harm, add ["kill"] to `never` under [expect].
+            Faults: 1 cut.
             Again: leaselab simulate vm-storage-loss --profile hardened --seed 1
         "#]],
     );
@@ -129,13 +115,10 @@ fn simulate_sums_up_seeds_that_hold() {
         expect![[r#"
             status 0
             No split brain in 20 runs. A lease was down in 15 of 20 runs, for up to 202 s.
-            This is a simulation of sanlock with leaselab's own fixes (hardened).
+            Simulation of sanlock with leaselab's own fixes (hardened).
             sanlock 3.8.5 does worse here: a host can misreport another host's state.
             The median downtime was 147 s. 2 downtimes lasted to the end of the run.
-            Downtime fails a run only if it exceeds a max_downtime set under [expect].
-            With 95 % confidence, fewer than 1 in 6 further runs would fail.
-            Faults that took effect in 20 runs: 16 power-loss.
-            A fault hit a host that held a lease in 15 of 20 runs.
+            Faults in 20 runs: 16 power-loss.
             To see how sanlock 3.8.5 fails:
             leaselab simulate power-loss --profile sanlock_3_8_5 --property I-STATUS
         "#]],
@@ -153,12 +136,11 @@ fn simulate_sums_up_several_scenarios() {
             Not decided: an expected violation was not found in 5 runs.
             A lease was down in 3 of 5 runs, for up to 160 s. The median downtime was 137 s.
             1 downtime lasted to the end of the run.
-            power-loss (sanlock_3_8_5): expected violated I-STATUS, found no violation in 5
-            seeds: too few to say how rare one would be
-            Faults that took effect in 5 runs: 3 power-loss.
+            Faults in 5 runs: 3 power-loss.
+            power-loss (sanlock_3_8_5): expected violated I-STATUS, found no violation in 5 seeds: too few to say how rare one would be
 
             Host A used its lease 3 min 14 s too long.
-            This is a simulation of sanlock 3.8.5 (sanlock_3_8_5).
+            Simulation of sanlock 3.8.5.
             At 3:31, host A still used lease R1, although its last renewal was so old that
             it counted as dead. From then on another host may take the lease.
 
@@ -174,23 +156,20 @@ fn simulate_sums_up_several_scenarios() {
             What to do. Add `--report FILE` for an HTML report that looks for a cause and a
             fix.
 
-            The real sanlock 3.8.5 failed in the same way, on a simulated disk.
-            To try the sanlock installed here: leaselab confirm no-watchdog --property I-WD
-
-            The scenario accepts this failure under [expect], so it counts as exit status 0.
+            [expect] accepts this failure, so the exit status is 0.
+            Faults: 1 cut, 1 ignore-term, 1 slow-death.
             no-watchdog (sanlock_3_8_5), seed 0: I-WD is violated, as expected
-            Faults that took effect in this run: 1 cut, 1 ignore-term, 1 slow-death.
             Again: leaselab simulate no-watchdog --profile sanlock_3_8_5 --seed 0
 
             Host B refused lease R1 for a false reason.
-            This is a simulation of sanlock 3.8.5 (sanlock_3_8_5).
+            Simulation of sanlock 3.8.5.
             At 4:41, host B refuses R1 because another host owns it, but no live host has
             owned it since the request at 4:41. Programs act on these replies.
 
-              1. 0:49  Host B lost its storage.
+              1. 0:49  Host B lost its storage. That lasted 2 min 58 s.
               2. 1:11  Host A lost its storage.
               3. 2:14  Host C lost its storage.
-              4. 2:30  Host B lost power.
+              4. 2:30  Host B lost power. That lasted 105 seconds.
               5. 4:38  Host B joined again with host id 2.
               6. 4:41  Host B requested lease R1.
               7. 4:41  Host B refused lease R1 for a false reason.
@@ -198,13 +177,9 @@ fn simulate_sums_up_several_scenarios() {
             What to do. Add `--report FILE` for an HTML report that looks for a cause and a
             fix.
 
-            The real sanlock 3.8.5 failed in the same way, on a simulated disk.
-            To try the sanlock installed here:
-            leaselab confirm mixed-io-timeouts --property I-ANS
-
-            The scenario accepts this failure under [expect], so it counts as exit status 0.
+            [expect] accepts this failure, so the exit status is 0.
+            Faults: 3 cut, 1 power-loss.
             mixed-io-timeouts (sanlock_3_8_5), seed 1: I-ANS is violated, as expected
-            Faults that took effect in this run: 3 cut, 1 power-loss.
             Again: leaselab simulate mixed-io-timeouts --profile sanlock_3_8_5 --seed 1
             2 of 3 verdicts as expected, 1 undecided
         "#]],
@@ -217,19 +192,14 @@ fn check_counts_the_states_of_a_world_that_holds() {
         "check check-ballots-2",
         expect![[r#"
             status 0
-            No invariant is violated in any of 28,720 states.
-            This is a model check of sanlock with leaselab's own fixes (hardened).
-            The model checker stateright explored every interleaving. In this world, 2 hosts
-            request one lease, any number of times. Disk Paxos elects its owner.
-            The search of this world was exhaustive, and proves: I-EX, I-AGREE, I-DUR.
-            Not tested. The search leaves out clocks, renewals and watchdogs (each host is
-            told who is alive); crashes; shared leases; a third host; a second program on a
-            host; 9 I/O faults, such as a read that times out (see --verbose).
-            The proof does not apply to any released sanlock.
-            The model of sanlock 3.8.5 violates an invariant here (ballot broken):
-              leaselab check check-ballots-2 --profile sanlock_3_8_5
-            The model of sanlock 5.1.1 violates an invariant here (ballot broken):
-              leaselab check check-ballots-2 --profile sanlock_5_1
+            No violation within the bounds of the search.
+            Model check of sanlock with leaselab's own fixes (hardened).
+            Searched by stateright: every interleaving. In this world, 2 hosts request one
+            lease, any number of times. Disk Paxos elects its owner.
+            Invariants checked: I-EX, I-AGREE, I-DUR.
+            sanlock 3.8.5 and 5.1.1 fail this check:
+            leaselab check check-ballots-2 --profile sanlock_5_1
+
             check-ballots-2 (hardened): complete: no violation in any of 28720 states
         "#]],
     );
@@ -242,7 +212,8 @@ fn check_explains_a_violation() {
         expect![[r#"
             status 1
             Two ballots chose different owners for lease R1.
-            This is a model check of sanlock with leaselab's own fixes (hardened).
+            Model check of sanlock with leaselab's own fixes (hardened).
+            This search switched off these fixes to sanlock: own_vote.
             At 3:18, version 1 of lease R1 had two winners: the old and the new generation
             of host A. Two hosts could then own the lease at once.
 
@@ -260,21 +231,16 @@ fn check_explains_a_violation() {
 
             Why it happened. A vote was erased, so version 1 had two winners: the old and
             the new generation of host A.
-            check-ballots-2-crashes (hardened): I-AGREE is violated, but no violation was
-            expected
-            Again: leaselab check check-ballots-2-crashes --profile hardened --without own_vote
-
-            This search switched off these fixes to sanlock: own_vote.
-            The model checker stateright found this counterexample after 1,408 states,
-            checking I-EX, I-AGREE, I-DUR.
-            Bounds of the search. In this world, 2 hosts request one lease, any number of
-            times. Disk Paxos elects its owner. Possible faults: a host crashes and rejoins
-            (any number of times).
-            This search has no clock, so only the order of the steps matters.
 
             What to do. Disabling a fix restores that behaviour of sanlock 3.8.5. Search
             again with all fixes, to see whether they prevent this.
-            Add `--report FILE` for an HTML report that looks for a cause and a fix.
+
+            Found by stateright after 1,408 states, checking I-EX, I-AGREE, I-DUR.
+            Bounds of the search. In this world, 2 hosts request one lease, any number of
+            times. Disk Paxos elects its owner. Possible faults: a host crashes and rejoins
+            (any number of times).
+            check-ballots-2-crashes (hardened): I-AGREE is violated, but no violation was expected
+            Again: leaselab check check-ballots-2-crashes --profile hardened --without own_vote
         "#]],
     );
 }
@@ -393,7 +359,7 @@ fn what_if_compares_two_timeouts() {
             io_timeout=10 has the shortest downtime.
 
             The outage lasts 300 s. Each setting had 20 runs of vm-storage-loss with sanlock
-            3.8.5. The outage's start time varies by run.
+            3.8.5.
 
                                    io_timeout=10  io_timeout=20
                                    ^ least bad
@@ -414,8 +380,6 @@ fn what_if_compares_two_timeouts() {
             healthy host even without a fault, and both keep it. This can happen with oVirt
             and libvirt, and with LVM only on very slow storage. sanlock 3.8.5 does not have
             this bug.
-
-            Not tested. The runs cover only this scenario, and not your real hosts.
         "#]],
     );
 }

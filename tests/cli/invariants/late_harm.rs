@@ -111,7 +111,7 @@ fn downtime_counts_from_the_order_to_start() {
 fn failed_writes_are_named_and_can_be_forbidden() {
     let text = sample("harm/failed-writes");
     let folder = desk("writes", &text);
-    says(&folder, "gate my.toml --quick FEW --json g.json", 0, "writes to volumes failed");
+    says(&folder, "gate my.toml --quick FEW --json g.json", 0, "add [\"failed-write\"] to `never`");
     assert!(json(&folder.join("g.json"))["harm"][0]["volumes"]["failed_writes"].as_u64() > Some(0));
     let best = "no_path_retry=16 has no volumes with failed writes";
     says(&folder, "what-if my.toml --set no_path_retry=16 --seeds 20 --json w.json", 0, best);

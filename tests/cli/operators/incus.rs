@@ -62,7 +62,7 @@ fn two_writers_of_a_shared_volume_are_named_and_break_no_rule() {
     check(
         &leaselab_in(&here, "gate it.toml --quick FEW"),
         0,
-        &["Two hosts wrote to a shared volume", "vm_disk = true"],
+        &["two writers", "Two hosts wrote to a volume that both had active", "vm_disk = true"],
     );
 }
 

@@ -96,7 +96,9 @@ fn with_headline((terminal, page): (String, String), command: &str, headline: &s
     let lines = 1 + headline.len() / 80;
     assert_eq!(terminal.lines().take(lines).collect::<Vec<_>>().join(" "), format!("{headline}."), "{command}");
     assert_eq!(page.lines().nth(2), Some(headline), "{command}");
-    let wide = terminal.lines().find(|line| line.chars().count() > 80 && !line.starts_with("Again: "));
+    let wide = terminal.lines().find(|line| {
+        line.chars().count() > 80 && !line.starts_with("Again: ") && !crate::support::is_verdict_line(line)
+    });
     assert_eq!(wide, None, "{command}");
     (terminal, page)
 }
@@ -133,7 +135,8 @@ fn each_property_of_lvm_has_its_headline_and_advice() {
         assert!(terminal.replace('\n', " ").starts_with(headline) && page.contains(headline), "{terminal}");
         assert!(terminal.contains("\n  3. ") && !terminal.contains("\n  9. "), "{terminal}");
         assert!(
-            terminal.contains("To see an example that follows this advice:")
+            crate::support::run(&folder, &format!("simulate {scenario} --seed 0 --property {id} -v"), 0)
+                .contains("To see an example that follows this advice:")
                 && page.contains(&format!("The invariant is {id}:")),
             "{page}"
         );
@@ -168,8 +171,6 @@ fn each_outcome_has_its_headline() {
         "blip.toml",
         "# A short outage.\n[[vm]]\nname = 'db'\non = 'A'\n[[event]]\nat = '90s'\nhost = 'A'\ndo = 'cut'\nlasts = '9s'\n",
     );
-    let plan = scenarios::Scenario::named("check-ballots-2").unwrap().check.unwrap();
-    let states = plan.unique(scenarios::ProfileName::Hardened).unwrap();
     // A snapshot pins these numbers.
     let (quiet, _) = run(&folder, "simulate power-loss --seeds 0..20 -q");
     let harm = quiet.split(['.', '\n']).find(|sentence| sentence.contains(" lease was down in ")).unwrap();
@@ -183,10 +184,7 @@ fn each_outcome_has_its_headline() {
             "simulate damaged-block --seeds 0..2 --property I-FMT",
             "Not decided: an expected violation was not found in 2 runs",
         ),
-        (
-            "check check-ballots-2",
-            &format!("No invariant is violated in any of {} states", text::number::grouped(states)),
-        ),
+        ("check check-ballots-2", "No violation within the bounds of the search"),
     ] {
         headed(&folder, command, headline);
     }

@@ -88,7 +88,7 @@ fn the_shortest_command_shows_what_sanlock_does() {
     let folder = folder("lvm-page");
     let text = unwrapped(&stdout(&leaselab_in(&folder, "simulate lvm-reset-of-the-services --report x.html")));
     let headline = "Host A wrote to volume vg0/db after host B had activated it";
-    assert!(text.starts_with(headline) && text.contains("a simulation of sanlock 3.8.5"), "{text}");
+    assert!(text.starts_with(headline) && text.contains("Simulation of sanlock 3.8.5"), "{text}");
     let page = read(&folder.join("x.html"));
     for part in
         ["no watchdog reset either host", "active, exclusive", "its writes still land", "vgchange --lockstop vg0"]

@@ -41,8 +41,8 @@ fn a_campaign_and_the_merge_of_its_parts_name_and_count_their_excuses() {
 #[test]
 fn a_run_its_page_and_its_replay_name_their_excuses() {
     let folder = &with_scenario("excuses-run");
-    let run = answer(folder, &format!("{SIMULATE} --seed 0 --trace run.trace --report run.html"));
-    for text in [run, answer(folder, "replay run.trace"), read(&folder.join("run.html"))] {
+    let run = answer(folder, &format!("{SIMULATE} --seed 0 --trace run.trace --report run.html -v"));
+    for text in [run, answer(folder, "replay run.trace -v"), read(&folder.join("run.html"))] {
         assert!(text.contains("For part of the run, leaselab did not check that"), "{text}");
         assert!(text.contains("that sanlock reports the status of other hosts correctly"), "{text}");
     }

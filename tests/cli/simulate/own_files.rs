@@ -21,12 +21,9 @@ fn a_file_of_ones_own_runs_under_the_engine_in_production_first() {
     let text = printed(&run);
     // Programs that were written for version 0.1.0 state no profile, and expect `hardened`.
     assert_eq!(run.status.code(), Some(0), "{text}");
-    assert!(
-        text.lines().nth(1).is_some_and(|line| line.starts_with("This is a simulation of sanlock 3.8.5")),
-        "{text}"
-    );
+    assert!(text.lines().nth(1).is_some_and(|line| line.starts_with("Simulation of sanlock 3.8.5")), "{text}");
     assert!(text.contains("Again: leaselab simulate my.toml --profile sanlock_3_8_5 --seed 0\n"), "{text}");
-    let other = "(hardened). It found no failure there. The exit status reflects the hardened profile.";
+    let other = "(hardened): no run failed. The exit status reflects the hardened profile.";
     assert!(crate::support::unwrapped(&text).contains(other), "{text}");
     let results = json(&folder.join("own.json"));
     assert_eq!(results["results"].as_array().map(Vec::len), Some(1));
@@ -44,7 +41,8 @@ fn a_file_of_ones_own_runs_under_the_engine_in_production_first() {
         let run = leaselab_in(&folder, arguments);
         assert_eq!(run.status.code(), Some(status), "{}", printed(&run));
         assert!(
-            json(&folder.join("own.json")).get("in_production").is_none() && !printed(&run).contains("also simulated")
+            json(&folder.join("own.json")).get("in_production").is_none()
+                && !printed(&run).contains("Second simulation")
         );
     }
 }

@@ -19,7 +19,7 @@ fn a_trace_becomes_a_smaller_one_that_replays_strictly() {
     let shrunk = leaselab(&["shrink", &kept(trace), "-o", &name]);
     let told = String::from_utf8(shrunk.stdout).expect("text");
     assert_eq!(shrunk.status.code(), Some(0), "{told}{}", String::from_utf8_lossy(&shrunk.stderr));
-    for part in [verdict, harm[0], harm[1], "The recorded run was shrunk from "] {
+    for part in [verdict, harm[0], harm[1], "Shrunk from "] {
         assert!(told.contains(part), "{part}: {told}");
     }
     assert!(told.ends_with(&format!("Again: leaselab replay {name}\n")), "{told}");

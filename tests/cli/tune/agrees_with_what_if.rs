@@ -210,7 +210,7 @@ fn an_own_outage_at_a_lucky_moment_is_moved_as_well() {
     let text = "# Lucky.\n[cluster]\nhosts = 1\n[[event]]\nafter = 'renewal'\nof = 'A'\nat = '1s'\nhost = 'A'\ndo = 'cut'\nlasts = '140s'\n";
     std::fs::write(folder.join("own.toml"), text).expect("it can be written");
     let told =
-        run(&folder, "what-if own.toml --set io_timeout=20 --set io_timeout=30 --set io_timeout=25 --seeds 0..40");
+        run(&folder, "what-if own.toml --set io_timeout=20 --set io_timeout=30 --set io_timeout=25 --seeds 0..40 -v");
     assert!(
         told.contains("do equally well, and better than io_timeout=20") && told.contains("start time varies by run"),
         "{told}"

@@ -1,5 +1,6 @@
 //! All commands find the same hazards, and none recommends a setting that adds one.
 
+use crate::support::own_file::with_file;
 use crate::support::users_file::UsersFile;
 use crate::support::{assert_has, cases, depth, folder, json, leaselab_in, printed, root, run};
 use scenarios::{Experiment, Scenario};
@@ -111,4 +112,50 @@ fn the_place_of_the_io_timeout_changes_no_result_and_no_winner_adds_a_hazard() {
         assert_eq!(of_cluster, of_lockspace, "{}", file.text());
     }
     assert!(winners > 0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_value_that_leaves_the_files_hazard_is_not_best() {
+    let folder = with_file(
+        "worse-hazard",
+        r#"run = { profile = "sanlock_5_1", duration = "15min" }
+lockspace = [{ name = "LS", io_timeout = 40 }]
+vm = [{ name = "db", on = "A", lease = "R1" }]
+event = [{ at = "4min", host = "A", do = "cut", lasts = "260s" }]
+"#,
+    );
+    let found = what_if(&folder, "my.toml --set io_timeout=60 --seeds 12");
+    assert!(found["best"] != "io_timeout=60" && found["columns"][1]["settings"] == "io_timeout=60", "{found}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_write_just_before_the_kill_command_ends_is_no_reason_to_drop_it() {
+    let folder = with_file(
+        "kill-command-stays",
+        r#"run = { profile = "sanlock_5_1", duration = "10min" }
+cluster = { hosts = 2 }
+volume_group = [{ name = "vg0", kill_command = true }]
+volume = [{ name = "data", on = "A", standby = ["B"] }]
+event = [{ at = "2min", host = "A", do = "cut", lasts = "75s" }]
+"#,
+    );
+    let found = what_if(&folder, "my.toml --set kill_command=false --seeds 30");
+    assert_eq!(found["best"], found["columns"][0]["settings"], "{found}");
+}
+
+#[test]
+fn a_lockspace_that_keeps_its_io_timeout_is_named() {
+    let folder = with_file(
+        "mixed-lockspaces",
+        r#"run = { profile = "sanlock_5_1", duration = "6min" }
+cluster = { hosts = 2 }
+lockspace = [{ name = "L1", io_timeout = 10 }, { name = "L2" }]
+resource = [{ name = "R1", lockspace = "L1" }, { name = "R2", lockspace = "L2" }]
+event = [{ at = "3min", host = "A", do = "cut", lasts = "90s" }]
+"#,
+    );
+    let text = run(&folder, "what-if my.toml --set io_timeout=17 --seeds 2", 0);
+    assert_has(&text, &["`[[lockspace]]` was not varied", "\"L1\""]);
 }

@@ -453,7 +453,7 @@ fn no_setting_wins_by_meeting_a_limit_without_its_lock() {
              event = [{{ at = '2min', host = 'A', do = 'cut', lasts = '{lasts}' }}]\nexpect.max_downtime = '4min'"
         );
         let (found, said) = against_file("what-if-unlocked-limit", &text, &format!("{choices} --seeds {seeds}"));
-        assert_eq!(found["best"].is_null(), choices != with_unsafe_rival, "{said}");
+        assert!(found["best"].is_null(), "{said}");
         assert!(said.contains(headline), "{said}");
     }
 }

@@ -72,6 +72,7 @@ fn best(settings: &[Invented]) -> Option<String> {
     common.retain(|kind| settings.iter().all(|it| it.hazards.contains(kind)));
     let column = |(it, runs): (&Invented, &Vec<Harm>)| Column {
         not_tested: Vec::new(),
+        is_hazardous: it.hazards.iter().any(|kind| !of_file.contains(kind)),
         ..Column::new(it.name.clone(), runs, scenario, scenario).with_hazards(&it.hazards, &common)
     };
     let columns = settings.iter().zip(&runs).map(column).collect::<Vec<_>>();
@@ -88,7 +89,7 @@ fn best(settings: &[Invented]) -> Option<String> {
         kinds_of_lease: Vec::new(),
         io_timeout: 0,
         watchdog: 0,
-        hazards: of_file,
+
         differences: Differences::of(&columns, &runs, setup),
         columns,
     };

@@ -2,6 +2,7 @@
 
 pub mod again;
 mod last_steps;
+pub mod layout;
 pub mod run;
 pub mod stale;
 mod verdict;

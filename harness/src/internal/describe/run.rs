@@ -89,20 +89,6 @@ pub(crate) fn wanted_past_others(judged: &CheckResult) -> Option<Property> {
     judged.past_others().map(|id| Property::from_id(id).unwrap_or(for_assertion))
 }
 
-/// Returns the text about a result that is not the expected one: the account of its run if it has one, its verdict, and
-/// the command `again`.
-pub fn failure(judged: &CheckResult, profile: ProfileName, account: Option<&Account>, again: &str) -> String {
-    failure_with(judged, &outcome::method_line(judged, profile), account, again)
-}
-
-/// Like [`failure`], with these lines after the headline.
-pub fn failure_with(judged: &CheckResult, engine: &str, account: Option<&Account>, again: &str) -> String {
-    let without_run = || format!("{}.\n{engine}", outcome::headline(judged));
-    let description = account.map_or_else(without_run, |account| account.text_with(engine));
-    let why = account.map_or(String::new(), Account::ballot_line);
-    format!("{description}\n{why}{}{}Again: {again}\n", outcome::expectation_line(judged), outcome::line(judged))
-}
-
 /// Returns the line that names the engine of a recorded run.
 pub fn engine_of(run: &Trace) -> String {
     outcome::engine_line(run.profile, run.scenario.external.as_ref().map(|real| real.0.name()))

@@ -1,6 +1,7 @@
 //! Describes one verdict of a gate, and how to see it again.
 
-use super::run::{DescribedRun, failure_with, violating_case, wanted_past_others};
+use super::layout::{Layout, Paragraph};
+use super::run::{DescribedRun, violating_case, wanted_past_others};
 use super::{GoOn, last_steps, stale};
 use crate::internal::describe::again::again;
 use crate::internal::gate::checked::GateCheck;
@@ -167,20 +168,27 @@ impl GateCheck<'_> {
 
     /// Describes a wrong verdict, with the steps of its run and the command that repeats it.
     pub fn failure(&self, go_on: GoOn<'_>) -> String {
-        if let Some(text) = stale::failure(self) {
-            return format!("{text}Again: {}\n", self.again());
+        match stale::failure(self) {
+            Some(text) => format!("{text}Again: {}\n", self.again()),
+            None => self.layout(self.account(go_on), false, go_on).to_string(),
+        }
+    }
+
+    /// Lays a wrong verdict out, with the `account` of its run or of a shorter one.
+    pub fn layout(&self, account: Option<&Account>, is_verbose: bool, go_on: GoOn<'_>) -> Layout {
+        if let Some(story) = stale::failure(self) {
+            return Layout { story, commands: format!("Again: {}\n", self.again()), ..Layout::default() };
         }
         let method = match self.answer {
             Some(_) => outcome::checked_cluster_line(self.scenario, self.profile),
             None => outcome::method_line(&self.judged, self.profile),
         };
-        failure_with(&self.judged, &method, self.account(go_on), &self.again())
-            + &self.answer.iter().flat_map(|it| &it.proof.ballot).map(|it| it.lines()).collect::<String>()
-            + &self.known_flaw(go_on)
-            + &self.circumstances()
-            + self.how_to_count()
-            + &self.last_steps(go_on)
-            + &self.crash_report(go_on)
+        let mut layout = Layout::of_result(&self.judged, account, &method, &self.again(), is_verbose);
+        let details = [self.last_steps(go_on), self.crash_report(go_on)].into_iter().filter(|it| !it.is_empty());
+        layout.explanation.extend(details.map(|text| Paragraph::Verbatim(text.trim_start_matches('\n').to_owned())));
+        layout.notes.extend(self.answer.iter().flat_map(|it| &it.proof.ballot).map(|it| it.lines()));
+        layout.notes.extend([&self.known_flaw(go_on), &self.circumstances(), self.how_to_count()]);
+        layout
     }
 
     /// Puts a lesser violation of a simulated release into proportion. Empty for all other verdicts.
@@ -219,8 +227,7 @@ impl GateCheck<'_> {
         let mut text = match &self.variation {
             Variation::None => String::new(),
             Variation::OutageDelay(micros) => format!(
-                "In this run, the faults begin {} s later than the file says. The gate tries start times across the \
-                 whole renewal interval, because a real outage can begin at any time.\n",
+                "In this run, the faults begin {} s later than the file says, as a real outage may.\n",
                 *micros as f64 / 1e6
             ),
             Variation::Fixes(bugs) => format!(
@@ -229,7 +236,7 @@ impl GateCheck<'_> {
             ),
         };
         if self.judged.seed.is_some_and(hard_cases::is_hard) {
-            text += "This seed is a hard case: it draws extreme values, and puts random faults close together.\n";
+            text += "This seed is a hard case, with extreme values and with random faults close together.\n";
         }
         let expected = self.scenario.expected(self.profile);
         let is_accepting = is_own(self.scenario) && self.retested.is_none() && !expected.witnesses().is_empty();

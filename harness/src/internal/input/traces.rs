@@ -247,11 +247,11 @@ pub fn why_not_judged(head: &Trace) -> Option<String> {
 pub fn note_about_seed(head: &Trace, digest: u64) -> String {
     let differs = if digest == head.digest { "" } else { " The new run differs from the one in the file." };
     match head.way_of_replay() {
-        Replay::BySeed => {
-            format!("The recorded steps alone do not reproduce this result, so the run was simulated again.{differs}\n")
-        }
         _ if head.lacks_code() => {
             "The failure is quoted from the trace. The code that detected it was not rerun.\n".to_owned()
+        }
+        Replay::BySeed => {
+            format!("The recorded steps alone do not reproduce this result, so the run was simulated again.{differs}\n")
         }
         _ => String::new(),
     }

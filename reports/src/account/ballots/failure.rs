@@ -232,11 +232,15 @@ impl<'a> Failure<'a> {
         if is_false { Some((write, commit)) } else { None }
     }
 
-    /// Returns the host of the last grant if it has committed an earlier generation of itself, with that generation.
+    /// Returns the host of a grant if it has committed an earlier generation of itself, with that generation. The first
+    /// grant counts if the second host has taken its owner for gone for that reason.
     fn earlier_generation(&self) -> Option<(Host, Candidate)> {
-        let commit = self.misled?;
-        let (writer, (_, winner)) = (commit.content.record()?.writer, commit.commit()?);
-        if winner.id == writer.id && winner.generation < writer.generation { Some((commit.host, winner)) } else { None }
+        let misled = self.misled?;
+        let first = self.first.filter(|_| misled.reason == Some(TakeoverReason::OwnerRejoined));
+        [misled].into_iter().chain(first.and_then(|grant| self.commit_for(grant))).find_map(|commit| {
+            let (writer, (_, winner)) = (commit.content.record()?.writer, commit.commit()?);
+            (winner.id == writer.id && winner.generation < writer.generation).then_some((commit.host, winner))
+        })
     }
 
     /// Returns the late writes that have replaced an owner record of version `lowest` or later by an outdated one.

@@ -47,9 +47,21 @@ impl Failure<'_> {
         }
     }
 
-    /// Whether a host has left and joined again between its ballots, so that the steps must say why.
-    pub(in crate::account) fn spans_a_rejoin(&self) -> bool {
-        self.commits.iter().filter_map(|write| write.commit()).any(|(_, winner)| self.is_earlier_generation(winner))
+    /// Returns the host that has left and joined again between its ballots, so that the steps must say why.
+    pub(in crate::account) fn rejoined_host(&self) -> Option<Host> {
+        let mut winners = self.commits.iter().filter_map(|write| write.commit());
+        self.host_with(winners.find(|(_, winner)| self.is_earlier_generation(*winner))?.1.id)
+    }
+
+    /// Tells the vote that a host has cast before it rejoined, and has then taken for a new win.
+    fn old_vote_step(&self) -> Option<Fact> {
+        let Flaw::EarlierGeneration(host, old) = self.flaw else { return None };
+        let (version, _) = self.commits.iter().filter_map(|write| write.commit()).find(|(_, winner)| *winner == old)?;
+        let is_old_vote =
+            |write: &&Write| write.content.vote().is_some_and(|it| (it.version, it.candidate) == (version, old));
+        let vote = self.log.writes.iter().find(is_old_vote).filter(|write| write.host == host)?;
+        let text = format!("{:#} voted for itself as the owner of version {version}", self.names().host(host));
+        Some(self.step(Kind::Ballot(version.0), host, vote.issued, text, &[]))
     }
 
     /// Names a candidate in a sentence about `voter`.
@@ -119,7 +131,7 @@ impl Failure<'_> {
     /// Returns the steps of the ballots and of the losses. `facts` are those of the run, from which the steps take an
     /// earlier grant that is over.
     pub(in crate::account) fn steps(&self, facts: &[Fact]) -> Vec<Fact> {
-        let mut steps = Vec::new();
+        let mut steps = Vec::from_iter(self.old_vote_step());
         for commit in &self.commits {
             steps.extend(self.ballot_step(commit));
         }
@@ -220,7 +232,7 @@ impl Failure<'_> {
         let mut others = self.log.votes_at(version, cast);
         others.retain(|(id, ..)| *id != voter);
         if let Some((id, ..)) = others.iter().find(|(_, vote, _)| vote.candidate == winner) {
-            return Some(format!("Paxos required it to adopt {}'s earlier vote.", self.name_of(*id)));
+            return Some(format!("Paxos required that, because {} had cast the same vote.", self.name_of(*id)));
         }
         let Flaw::TwoWinners(spoilt, [_, later]) = self.flaw else { return None };
         if (version, winner) != (spoilt, later) {

@@ -1,14 +1,16 @@
 //! Words the parts of an answer that stand around the account of its run.
 
 use super::{Answers, Finished, RUNS_WITHOUT_SETTINGS, holds_as_expected, witness_command};
-use crate::terminal::screen::Screen;
 use harness::internal::campaigns::{Seeds, Subject};
+use harness::internal::describe::layout::Paragraph;
 use harness::internal::input::selection::word;
-use harness::internal::misuse::Misuse;
+use reports::harm::limits_held;
 use reports::harm::{OF_SHARED_WRITERS, how_to_forbid};
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
 use reports::tested::has_ended_early;
 use reports::{excuses, faults, outcome};
+use scenarios::acceptance::counts_lesser;
+use scenarios::origin::is_of_user;
 use scenarios::origin::is_own;
 use scenarios::{Case, Scenario};
 use text::number::counted;
@@ -39,23 +41,39 @@ impl Answers<'_> {
         lines
     }
 
-    /// Prints the cause and the remedy of a failure that only the settings of `--set` have.
-    pub(super) fn print_advice_against_settings(&self, scenario: &Scenario, screen: &mut Screen) -> Result<(), Misuse> {
-        let settings = self.invocation.settings.as_deref().unwrap_or_default();
-        let cause = format!(
-            "You set {settings} with --set. With the settings in the scenario's file, none of \
-             {RUNS_WITHOUT_SETTINGS} runs failed.\n\n"
-        );
-        screen.titled("Why it happened", &cause)?;
-        let test = format!("To test them in many more runs: leaselab gate {}", word(scenario));
-        screen.titled("What to do", &format!("Use the settings in the scenario's file.\n{test}\n\n"))
+    /// Returns the headline of a result without a run to show, and a line with the harm that it does not name.
+    pub(super) fn opening(&self, Finished { subject, judged, harm, .. }: &Finished<'_>) -> (String, String) {
+        let is_quiet = holds_as_expected(judged) && self.options.property.is_none() && harm.sentences().is_empty();
+        match is_quiet && counts_lesser(subject.scenario) {
+            true => (format!("No split brain in {}", counted(judged.runs(), "run")), String::new()),
+            false => harm.opening(judged, self.options.property),
+        }
     }
 
-    /// Returns what supports the headline: what the harm means, the verdict, what was tested, and the next commands.
-    pub(super) fn evidence(&self, finished: &Finished<'_>) -> String {
+    /// Returns the cause and the remedy of a failure that only the settings of `--set` have.
+    pub(super) fn against_settings(&self, scenario: &Scenario) -> Vec<Paragraph> {
+        let settings = self.invocation.settings.as_deref().unwrap_or_default();
+        let cause = format!(
+            "You set {settings} with --set. With the settings in the scenario's file, none of {RUNS_WITHOUT_SETTINGS} runs \
+             failed."
+        );
+        let advice = format!(
+            "Use the settings in the scenario's file.\nTo test them in many more runs: leaselab gate {}",
+            word(scenario)
+        );
+        vec![Paragraph::of_cause(&cause), Paragraph::of_advice(&advice)]
+    }
+
+    /// Returns what the harm means, what was tested, and the next commands. `decides`: whether the exit status follows
+    /// this result.
+    pub(super) fn notes(&self, finished: &Finished<'_>, decides: bool, has_cure: bool) -> String {
         let Finished { subject, judged, .. } = finished;
         let mut text = self.of_harm(finished) + &self.of_verdict(finished) + &of_further_search(finished);
-        if self.options.route.is_plain() {
+        if !decides && judged.standing == Expectation::Unexpected {
+            text += "The file names no profile, so this failure does not affect the exit status.
+";
+        }
+        if self.options.route.is_plain() && (decides && !has_cure || self.detail.verbose) {
             text += &witness_command(subject.scenario, judged, self.invocation);
         }
         if judged.guided.is_some() {
@@ -73,14 +91,14 @@ impl Answers<'_> {
         text
     }
 
-    /// Says why the harm of runs without a violation is no failure.
+    /// Says which limits have held, and why the harm of runs without a violation is no failure.
     fn of_harm(&self, Finished { subject, judged, harm, run, tested, .. }: &Finished<'_>) -> String {
         let sentences = harm.sentences();
-        if has_ended_early(judged, tested) || sentences.is_empty() {
+        if has_ended_early(judged, tested) {
             return String::new();
         }
         let mut text = String::new();
-        if run.is_some() && judged.runs() > 1 {
+        if run.is_some() && judged.runs() > 1 && !sentences.is_empty() {
             text += &format!("In all {} runs: {}.\n", judged.runs(), sentences.join(". "));
         }
         // A search for one property has not judged the harm. An incident and two writers get their own advice.
@@ -89,28 +107,31 @@ impl Answers<'_> {
         if !self.is_alone || !is_allowed || subject.scenario.incident.is_some() || harm.has_shared_writers() {
             return text;
         }
-        if run.is_none() {
+        if run.is_none() && !sentences.is_empty() {
             text.extend(crate::output::timeout_advice::of_servers(subject.scenario).map(|warning| warning + "\n"));
         }
-        text + &how_to_forbid(std::slice::from_ref(harm), std::iter::once(subject.scenario))
+        match tested.accepted.is_none() && is_of_user(subject.scenario) {
+            true => text + &limits_held(harm, subject.scenario),
+            false => text + &how_to_forbid([(harm, subject.scenario)]),
+        }
     }
 
-    /// Returns the verdict, and says which rules were checked.
+    /// Says what `[expect]` makes of the verdict, and which rules were checked.
     fn of_verdict(&self, Finished { judged, excused, run, .. }: &Finished<'_>) -> String {
         let mut text = String::new();
         if let Some(only) = self.options.property.filter(|_| self.is_alone && judged.property.is_none()) {
             text += &format!("The only check was {}.\n", outcome::rule_in_words(only));
         }
-        // The headline says all of a result that simply holds.
-        if !self.is_alone || !holds_as_expected(judged) {
-            text += outcome::expectation_line(judged);
-            text += &outcome::line(judged);
-        } else if let Some(rarity) = outcome::rarity(judged) {
+        text += outcome::expectation_line(judged);
+        if let Some(rarity) =
+            outcome::rarity(judged).filter(|_| self.detail.verbose && self.is_alone && holds_as_expected(judged))
+        {
             text += &(rarity + "\n");
         }
         // The account of a single run says that itself.
         if judged.property.is_none()
             && (run.is_none() || judged.runs() > 1)
+            && (self.detail.verbose || excuses::concern_split_brain(excused))
             && let Some(not_judged) = excuses::sentence(excused, self.options.property, judged.runs())
         {
             text += &(not_judged + "\n");
@@ -146,7 +167,7 @@ impl Answers<'_> {
             sentences
                 .push(format!("Each run had its own random scenario. To see one: leaselab scenario show {example}"));
         } else if self.is_alone || is_own(scenario) {
-            sentences = tested.description(scenario);
+            sentences = if self.detail.verbose { tested.description(scenario) } else { tested.warnings(scenario) };
             sentences.extend(caveats);
         }
         if self.detail.verbose && self.is_alone && !matches!(self.options.seeds, Seeds::One(_)) {
@@ -165,7 +186,7 @@ fn of_further_search(Finished { judged, harm, searched_on, .. }: &Finished<'_>) 
         }
         Some(runs @ 2..) => {
             let runs = counted(runs, if judged.guided.is_some() { "guided run" } else { "run" });
-            format!("leaselab also searched for a worse violation, and found no split brain in {runs}.\n")
+            format!("There was no split brain in {runs}.\n")
         }
         _ => String::new(),
     }

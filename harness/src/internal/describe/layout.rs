@@ -1,0 +1,90 @@
+//! The layout of a run or a failure, whichever command or test has found it.
+
+use reports::account::Account;
+use reports::outcome;
+use reports::results::CheckResult;
+use std::fmt;
+
+const WHY: &str = "Why it happened";
+
+/// The parts of an answer, in their order. Each text ends with a line feed, or is empty.
+#[derive(Default)]
+pub struct Layout {
+    /// Without its full stop.
+    pub headline: String,
+    /// What has run, and what happened in it.
+    pub story: String,
+    /// The cause, and what to do.
+    pub explanation: Vec<Paragraph>,
+    /// Warnings, and what was not tested.
+    pub notes: String,
+    /// The line that scripts read.
+    pub verdict: String,
+    pub commands: String,
+}
+
+pub enum Paragraph {
+    Titled {
+        title: String,
+        text: String,
+    },
+    /// Lines that must not be broken, such as those of a script.
+    Verbatim(String),
+}
+
+impl Paragraph {
+    pub fn new(title: &str, text: &str) -> Paragraph {
+        Paragraph::Titled { title: title.to_owned(), text: text.trim_end().to_owned() }
+    }
+
+    pub fn of_cause(text: &str) -> Paragraph {
+        Paragraph::new(WHY, text)
+    }
+
+    pub fn of_advice(text: &str) -> Paragraph {
+        Paragraph::new("What to do", text)
+    }
+}
+
+impl Layout {
+    /// `engine` has the lines that say what has run.
+    pub fn of_run(account: &Account, engine: &str, is_verbose: bool) -> Layout {
+        Layout {
+            headline: account.finding.headline.clone(),
+            story: format!("{engine}{}", account.story(is_verbose)),
+            explanation: account.ballot.iter().map(|ballot| Paragraph::of_cause(&ballot.flaw)).collect(),
+            ..Layout::default()
+        }
+    }
+
+    /// For a result, with the account of its run if it has one. The command `again` repeats it.
+    pub fn of_result(
+        judged: &CheckResult,
+        account: Option<&Account>,
+        engine: &str,
+        again: &str,
+        is_verbose: bool,
+    ) -> Layout {
+        let without_run =
+            || Layout { headline: outcome::headline(judged), story: engine.to_owned(), ..Layout::default() };
+        Layout {
+            notes: outcome::expectation_line(judged).to_owned(),
+            verdict: outcome::line(judged),
+            commands: format!("Again: {again}\n"),
+            ..account.map_or_else(without_run, |account| Layout::of_run(account, engine, is_verbose))
+        }
+    }
+}
+
+impl fmt::Display for Layout {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{}.\n{}", self.headline, self.story)?;
+        for paragraph in &self.explanation {
+            match paragraph {
+                Paragraph::Titled { title, text } => writeln!(f, "{title}. {text}\n")?,
+                Paragraph::Verbatim(text) => writeln!(f, "{text}")?,
+            }
+        }
+        write!(f, "{}{}{}", self.notes, self.verdict, self.commands)
+    }
+}

@@ -1,0 +1,94 @@
+//! Replaces a user's scenario file, and keeps all of it that the edit has not changed: line ends, byte order mark, mode,
+//! owner, extended attributes and symbolic links.
+
+use super::destination::Destination;
+use harness::internal::input::selection::load_file;
+use harness::internal::misuse::{Misuse, plain};
+use scenarios::Scenario;
+use scenarios::origin::with_text;
+use std::ffi::OsString;
+use std::fs::Metadata;
+use std::io::Write as _;
+use std::os::unix::fs::{MetadataExt as _, fchown};
+use std::path::Path;
+use xattr::FileExt as _;
+
+const BYTE_ORDER_MARK: &str = "\u{feff}";
+
+/// Returns a scenario with the line ends of its file, so that an edit of its text keeps them.
+pub(crate) fn as_stored(scenario: Scenario) -> Scenario {
+    let stored = Path::new(&scenario.file).is_file().then(|| std::fs::read_to_string(&scenario.file).ok()).flatten();
+    let text = stored.as_deref().map(without_mark).filter(|text| text.lines().eq(scenario.text.lines()));
+    text.and_then(|text| with_text(&scenario, text).ok()).unwrap_or(scenario)
+}
+
+fn without_mark(text: &str) -> &str {
+    text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text)
+}
+
+/// An edit that can be made without a loss.
+pub(crate) struct Rewrite {
+    destination: Destination,
+    metadata: Metadata,
+    /// The names and values of the extended attributes, which include an ACL.
+    attributes: Vec<(OsString, Vec<u8>)>,
+    text: String,
+    /// The end of an error: the lines that the user can write instead.
+    by_hand: String,
+}
+
+impl Rewrite {
+    /// Prepares to give the file of `old` this `text`. Fails if someone has edited it since it was read, or if something
+    /// would be lost.
+    pub(crate) fn new(old: &Scenario, text: &str) -> Result<Rewrite, Misuse> {
+        let (file, path) = (&old.file, Path::new(&old.file));
+        if !load_file(path)?.text.lines().eq(old.text.lines()) {
+            return Err(Misuse::new(format_args!(
+                "{file}: expected the text that was searched, found an edit. Try again"
+            )));
+        }
+        let by_hand = by_hand(&old.text, text);
+        let refusal = |why: &str| Misuse::new(format_args!("{file}: {why}. {by_hand}"));
+        let stored = std::fs::read_to_string(path).ok().filter(|stored| without_mark(stored) == old.text);
+        let stored = stored.ok_or_else(|| {
+            refusal("expected plain UTF-8 to edit, found a compressed file, another encoding or other line ends")
+        })?;
+        let metadata = path.metadata().map_err(|error| refusal(&plain(&error)))?;
+        if metadata.nlink() > 1 {
+            return Err(refusal("expected a file with one name, found a hard link, which would keep the old text"));
+        }
+        // A file system without such attributes has none to lose.
+        let names = xattr::list_deref(path).into_iter().flatten();
+        let attributes = names.map(|name| xattr::get_deref(path, &name).map(|value| (name, value.unwrap_or_default())));
+        let attributes = attributes.collect::<Result<_, _>>().map_err(|error| refusal(&plain(&error)))?;
+        let text = [&stored[..stored.len() - old.text.len()], text].concat();
+        Ok(Rewrite { destination: Destination::replacing(path)?, metadata, attributes, text, by_hand })
+    }
+
+    pub(crate) fn write(&self) -> Result<(), Misuse> {
+        let written = self.destination.write(|file| {
+            fchown(&*file, Some(self.metadata.uid()), Some(self.metadata.gid()))?;
+            file.set_permissions(self.metadata.permissions())?;
+            for (name, value) in &self.attributes {
+                if file.get_xattr(name)?.as_ref() != Some(value) {
+                    file.set_xattr(name, value)?;
+                }
+            }
+            file.write_all(self.text.as_bytes())?;
+            file.sync_all()
+        });
+        written.map_err(|error| Misuse::new(format_args!("{error}. {}", self.by_hand)))
+    }
+}
+
+fn by_hand(old: &str, new: &str) -> String {
+    let only_in = |one: &str, other: &str| {
+        let lines = one.lines().filter(|line| !line.trim().is_empty() && other.lines().all(|it| it != *line));
+        lines.map(|line| format!("`{}`", line.trim())).collect::<Vec<_>>().join(", ")
+    };
+    match (only_in(new, old), only_in(old, new)) {
+        (added, removed) if removed.is_empty() => format!("Add these lines yourself: {added}"),
+        (added, removed) if added.is_empty() => format!("Remove these lines yourself: {removed}"),
+        (added, removed) => format!("Replace {removed} yourself by: {added}"),
+    }
+}
