@@ -13,6 +13,7 @@ use std::os::unix::fs::{MetadataExt as _, fchown};
 use std::path::Path;
 use xattr::FileExt as _;
 
+const ACL: &str = "system.posix_acl_access";
 const BYTE_ORDER_MARK: &str = "\u{feff}";
 
 /// Returns a scenario with the line ends of its file, so that an edit of its text keeps them.
@@ -68,12 +69,19 @@ impl Rewrite {
     pub(crate) fn write(&self) -> Result<(), Misuse> {
         let written = self.destination.write(|file| {
             fchown(&*file, Some(self.metadata.uid()), Some(self.metadata.gid()))?;
-            file.set_permissions(self.metadata.permissions())?;
-            for (name, value) in &self.attributes {
+            // The new file may have inherited an ACL from its directory.
+            if self.attributes.iter().all(|(name, _)| name != ACL) && file.get_xattr(ACL).is_ok_and(|it| it.is_some()) {
+                file.remove_xattr(ACL)?;
+            }
+            // An ACL and the mode can take away the right to set other attributes, so they come last.
+            for (name, value) in
+                self.attributes.iter().filter(|it| it.0 != ACL).chain(self.attributes.iter().filter(|it| it.0 == ACL))
+            {
                 if file.get_xattr(name)?.as_ref() != Some(value) {
                     file.set_xattr(name, value)?;
                 }
             }
+            file.set_permissions(self.metadata.permissions())?;
             file.write_all(self.text.as_bytes())?;
             file.sync_all()
         });

@@ -50,7 +50,7 @@ impl Kept {
             shrunk.trace
         });
         if shrunk.is_some() {
-            files += "The steps are those of the shrunk run, whose hosts and times can differ.\n";
+            files += "The steps are those of the shrunk run, whose hosts, times and lengths of faults can differ.\n";
         }
         if shrunk.as_ref().is_some_and(fails_without_bugs) {
             files += "It fails under hardened, too, so no known fix of sanlock makes that trace pass.\n";

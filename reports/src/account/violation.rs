@@ -42,7 +42,10 @@ pub(super) fn assertion(case: &Case<'_>, record: &RunRecord, at: Instant, what: 
     let (time, engine) = (record.clock.time(at), super::engine(case));
     let (kind, step, headline, lead) = match case.scenario.external {
         _ if verdict.user_failure().is_some() => {
-            ("Test failed", "The user's code ended the run", format!("T{}", &why[1..]), Vec::new())
+            steps.extend(unmet_requests(record, at));
+            let is_invariant = verdict.user_failure().is_some_and(|it| it.invariant().is_some());
+            let step = if is_invariant { "The user's invariant failed" } else { "The user's test failed" };
+            ("Test failed", step, format!("T{}", &why[1..]), Vec::new())
         }
         _ if verdict.is_own_failure() => (
             "Failure of leaselab",
@@ -79,6 +82,15 @@ pub(super) fn assertion(case: &Case<'_>, record: &RunRecord, at: Instant, what: 
     add_faults(&mut finding, &record.facts, at, None);
     finding.lead.extend(of_recovery_test(record, at));
     finding
+}
+
+/// Returns the last request and the last refusal that no grant has followed up to `at`. They explain a missed deadline.
+fn unmet_requests(record: &RunRecord, at: Instant) -> impl Iterator<Item = Fact> {
+    let facts = move || record.facts.iter().filter(move |fact| fact.at <= at);
+    let is_met =
+        move |fact: &Fact| facts().any(|it| (it.kind, it.subject) == (Kind::Granted, fact.subject) && it.at >= fact.at);
+    let last = move |kind| facts().rfind(|fact| fact.kind == kind).filter(|fact| !is_met(fact)).cloned();
+    [Kind::Asked, Kind::Refused].into_iter().filter_map(last)
 }
 
 /// Says that a failure at `at` came during the test of the recovery. `None`: it came earlier.

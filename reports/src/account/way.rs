@@ -146,7 +146,8 @@ pub(super) fn facts(record: &RunRecord, violation: &Violation, names: Names<'_>)
                     late.kind == Kind::LateIo && late.host == fact.host && (fact.at..=violation.at).contains(&late.at)
                 })
         }
-        _ => has_ended_before(fact, down_since, EFFECT_MAX),
+        // The limit is on the sum of the downtimes.
+        _ => has_ended_before(fact, downtimes(record, violation).min(), EFFECT_MAX),
     };
     record
         .facts
@@ -156,11 +157,16 @@ pub(super) fn facts(record: &RunRecord, violation: &Violation, names: Names<'_>)
         .collect()
 }
 
-/// Returns when the downtime began that has broken the scenario's limit. `None` for other violations.
+/// Returns when each downtime began that counts towards the scenario's broken limit. Empty for other violations.
+fn downtimes(record: &RunRecord, violation: &Violation) -> impl Iterator<Item = Instant> {
+    let all = record.harm.downtimes.iter().filter(|_| violation.symptom == Symptom::ForbiddenDowntime);
+    all.filter(|down| Some(Subject::from(down.it)) == violation.subject && down.from <= violation.at)
+        .map(|down| down.from)
+}
+
+/// Returns when the last of these began.
 fn downtime_since(record: &RunRecord, violation: &Violation) -> Option<Instant> {
-    let downtimes = record.harm.downtimes.iter().filter(|_| violation.symptom == Symptom::ForbiddenDowntime);
-    let own = downtimes.filter(|down| Some(Subject::from(down.it)) == violation.subject && down.from <= violation.at);
-    own.map(|down| down.from).max()
+    downtimes(record, violation).max()
 }
 
 /// Adds what the data say about the chosen steps: the tear behind a late write, the refusal that has prolonged a

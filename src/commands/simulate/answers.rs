@@ -76,10 +76,7 @@ impl Answers<'_> {
             Some(described) => self.print_run(described, judged, &engine, &mut searched, screen)?,
             None => {
                 let (headline, harm) = self.opening(finished);
-                screen.prose(&format!(
-                    "{headline}.
-{engine}{harm}"
-                ))?;
+                screen.prose(&format!("{headline}.\n{engine}{harm}"))?;
                 Layout::default()
             }
         };
@@ -92,12 +89,7 @@ impl Answers<'_> {
         }
         // If the user has interrupted the run, only its command can be given.
         let again = run.as_ref().map(|it| it.run.head().case()).or(case).map(|case| again(&case, self.invocation));
-        layout.commands.extend(again.iter().map(|again| {
-            format!(
-                "Again: {again}
-"
-            )
-        }));
+        layout.commands.extend(again.iter().map(|again| format!("Again: {again}\n")));
         print_ending(&layout, screen)?;
         let Some(again) = again else { return Ok(()) };
         match &finished.run {

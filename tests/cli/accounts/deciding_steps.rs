@@ -50,3 +50,14 @@ expect.max_downtime = "260s"
     let text = run(&with_file("steps-length", text), "simulate my.toml --seed 0", 1);
     assert_has(&text, &["Host A lost power. That lasted 70 seconds."]);
 }
+
+#[test]
+fn each_outage_that_adds_to_a_forbidden_downtime_is_a_step() {
+    let text = r#"run = { profile = "sanlock_5_1", duration = "20min" }
+vm = [{ name = "db", on = "A", lease = "R1" }]
+event = [{ at = "2min", do = "cut", lasts = "45s" }, { at = "15min", host = "A", do = "power-loss" }]
+expect.max_downtime = "50s"
+"#;
+    let text = run(&with_file("steps-sum", text), "simulate my.toml --seed 0", 1);
+    assert_has(&text, &["lost their storage. That lasted 45 seconds.", "Host A lost power."]);
+}

@@ -5,8 +5,6 @@ use reports::outcome;
 use reports::results::CheckResult;
 use std::fmt;
 
-const WHY: &str = "Why it happened";
-
 /// The parts of an answer, in their order. Each text ends with a line feed, or is empty.
 #[derive(Default)]
 pub struct Layout {
@@ -38,7 +36,7 @@ impl Paragraph {
     }
 
     pub fn of_cause(text: &str) -> Paragraph {
-        Paragraph::new(WHY, text)
+        Paragraph::new("Why it happened", text)
     }
 
     pub fn of_advice(text: &str) -> Paragraph {

@@ -70,8 +70,7 @@ impl Answers<'_> {
         let Finished { subject, judged, .. } = finished;
         let mut text = self.of_harm(finished) + &self.of_verdict(finished) + &of_further_search(finished);
         if !decides && judged.standing == Expectation::Unexpected {
-            text += "The file names no profile, so this failure does not affect the exit status.
-";
+            text += "The file names no profile, so this failure does not affect the exit status.\n";
         }
         if self.options.route.is_plain() && (decides && !has_cure || self.detail.verbose) {
             text += &witness_command(subject.scenario, judged, self.invocation);
