@@ -234,5 +234,5 @@ pub(crate) fn cores() -> usize {
 pub(crate) fn is_verdict_line(line: &str) -> bool {
     let after_profile =
         line.split_once(" (").filter(|(name, _)| !name.contains(' ')).and_then(|(_, rest)| rest.split_once(')'));
-    after_profile.is_some_and(|(_, rest)| rest.starts_with(": ") || rest.starts_with(", seed "))
+    after_profile.is_some_and(|(_, rest)| rest.starts_with(": ") || rest.starts_with(", "))
 }

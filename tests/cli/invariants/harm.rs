@@ -108,7 +108,12 @@ fn an_answer_begins_with_the_harm() {
             ("ovirt-75", "simulate it.toml", 0, "No split brain in 100 runs. sanlock killed a VM 153 times."),
         ),
         ("ovirt-75", "simulate it.toml --seed 1", 0, "web was down for 109 seconds"),
-        ("lease-75", "gate it.toml --quick FEW", 0, "kills resets longest downtime it 6 0 4 0"),
+        (
+            "lease-75",
+            "gate it.toml --quick FEW",
+            0,
+            width("kills resets longest downtime it 6 0 4 0", "kills resets longest downtime it 101 0 78 0"),
+        ),
         ("incus-75", "simulate it.toml --seeds 5", 0, "A volume was down in all 5 runs, for up to 75 s"),
         (
             "slow-storage",

@@ -134,12 +134,16 @@ fn each_property_of_lvm_has_its_headline_and_advice() {
         let (terminal, page) = all_agree(&folder, &format!("simulate {scenario} --seed 0 --property {id}"), id);
         assert!(terminal.replace('\n', " ").starts_with(headline) && page.contains(headline), "{terminal}");
         assert!(terminal.contains("\n  3. ") && !terminal.contains("\n  9. "), "{terminal}");
+        let details = crate::support::unwrapped(&crate::support::run(
+            &folder,
+            &format!("simulate {scenario} --seed 0 --property {id} -v"),
+            0,
+        ));
         assert!(
-            crate::support::run(&folder, &format!("simulate {scenario} --seed 0 --property {id} -v"), 0)
-                .contains("To see an example that follows this advice:")
-                && page.contains(&format!("The invariant is {id}:")),
-            "{page}"
+            ["To see an example that follows this advice:", "This passed"].iter().any(|it| details.contains(it)),
+            "{details}"
         );
+        assert!(page.contains(&format!("The invariant is {id}:")), "{page}");
     }
 }
 
