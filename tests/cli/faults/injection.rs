@@ -71,7 +71,7 @@ fn harm_is_traced_to_its_own_host_and_time() {
     assert!(
         text.contains("So this start failed")
             && text.contains("`io_timeout = 10`")
-            && !text.contains("lost its storage"),
+            && text.contains("Host A lost its storage. That lasted 20 seconds."),
         "{text}"
     );
     assert_has(&run(&desk("request"), "simulate my.toml --seed 0", 1), &["Host B asked the owner"]);
