@@ -22,7 +22,7 @@ pub struct Counterexample {
     pub form: PathForm,
     /// What its steps need beyond the allowance of the search.
     pub(super) needs: BTreeSet<Need>,
-    /// See [`fixes_of_libvirt`].
+    /// See `fixes_of_libvirt`.
     pub closed_by: Vec<&'static str>,
 }
 

@@ -105,7 +105,7 @@ pub struct SearchOptions {
     pub max_bytes: u64,
     /// A running stopwatch, and the time on it at which searches must end. `None`: no limit.
     pub budget: Option<(Stopwatch, Duration)>,
-    /// See [`TESTED_STATES`]. A search that misses an expected violation tests that many in any case.
+    /// See `TESTED_STATES`. A search that misses an expected violation tests that many in any case.
     pub tested_states: u64,
     /// Whether to count the states from which no client can acquire the lease.
     pub stuck: bool,

@@ -288,7 +288,7 @@ impl Selection {
 }
 
 /// Whether a world is small enough for a gate of this depth to search it to its end. A world that is marked as long
-/// never is. If the number of states is known, it must be within [`Depth::states_max`]. Otherwise, a violation must be
+/// never is. If the number of states is known, it must be within `Depth::states_max`. Otherwise, a violation must be
 /// expected under each profile, because a search ends there soon.
 pub fn has_few_states(world: &Scenario, depth: Depth) -> bool {
     let Some(plan) = world.check.as_ref().filter(|plan| !plan.long) else { return false };
