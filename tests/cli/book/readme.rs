@@ -49,3 +49,23 @@ fn the_profile_lines_name_this_version() {
         assert!(front_page.contains(line.split("  #").next().unwrap().trim()), "{line}");
     }
 }
+
+#[test]
+fn the_guides_line_lets_a_clone_lie_inside_a_workspace() {
+    let (folder, line) = (crate::support::folder("clone-inside"), "exclude = [\"leaselab\"]");
+    assert!(Page::read("docs/guides/library.md").text.contains(line));
+    std::os::unix::fs::symlink(crate::support::root(), folder.join("leaselab")).unwrap();
+    let is_accepted = |line: &str| {
+        let manifest = format!(
+            "[workspace]\n{line}\n[package]\nname = 'app'\nedition = '2024'\n[lib]\npath = 'lib.rs'\n\
+             [dev-dependencies]\nleaselab-harness.path = 'leaselab/harness'\n"
+        );
+        std::fs::write(folder.join("Cargo.toml"), manifest).unwrap();
+        let arguments = "metadata --no-deps --offline --format-version 1";
+        crate::support::output(env!("CARGO"), &folder, arguments).status.success()
+    };
+    let results = (is_accepted(""), is_accepted(line));
+    // A link back to the checkout would send each walk through the target directory in circles.
+    std::fs::remove_file(folder.join("leaselab")).unwrap();
+    assert_eq!(results, (false, true));
+}

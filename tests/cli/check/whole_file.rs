@@ -72,3 +72,9 @@ fn a_search_says_which_violation_it_has_looked_for_or_only_counts() {
     assert_has(&run(&folder, "check my.toml", 0), &["which the file only counts"]);
     run(&folder, "check my.toml --with own_vote --property I-AGREE", 0);
 }
+
+#[test]
+fn the_command_that_tries_all_fixes_keeps_the_settings() {
+    let text = run(&cases("whole-file-settings", "check"), "check errors-only.toml --set io_timeout=10", 1);
+    assert_has(&text, &["leaselab check errors-only.toml --set io_timeout=10 --profile hardened"]);
+}

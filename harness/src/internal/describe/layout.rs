@@ -8,7 +8,7 @@ use std::fmt;
 /// The parts of an answer, in their order. Each text ends with a line feed, or is empty.
 #[derive(Default)]
 pub struct Layout {
-    /// Without its full stop.
+    /// Without its full stop. Empty: the story has its own.
     pub headline: String,
     /// What has run, and what happened in it.
     pub story: String,
@@ -76,7 +76,11 @@ impl Layout {
 
 impl fmt::Display for Layout {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{}.\n{}", self.headline, self.story)?;
+        if self.headline.is_empty() {
+            write!(f, "{}", self.story)?;
+        } else {
+            writeln!(f, "{}.\n{}", self.headline, self.story)?;
+        }
         for paragraph in &self.explanation {
             match paragraph {
                 Paragraph::Titled { title, text } => writeln!(f, "{title}. {text}\n")?,

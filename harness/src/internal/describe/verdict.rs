@@ -168,10 +168,8 @@ impl GateCheck<'_> {
 
     /// Describes a wrong verdict, with the steps of its run and the command that repeats it.
     pub fn failure(&self, go_on: GoOn<'_>) -> String {
-        match stale::failure(self) {
-            Some(text) => format!("{text}Again: {}\n", self.again()),
-            None => self.layout(self.account(go_on), false, go_on).to_string(),
-        }
+        let account = if self.is_stale() { None } else { self.account(go_on) };
+        self.layout(account, false, go_on).to_string()
     }
 
     /// Lays a wrong verdict out, with the `account` of its run or of a shorter one.
