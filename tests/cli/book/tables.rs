@@ -53,7 +53,7 @@ pub(crate) fn check_fault_model() {
             let is_world = example.starts_with("check-");
             let mut arguments = if is_world { format!("check {example}") } else { example.to_owned() };
             if row[3].starts_with("hardened` holds") {
-                check(&arguments, if is_world { "No invariant" } else { "No split brain" });
+                check(&arguments, if is_world { "No violation" } else { "No split brain" });
                 arguments += " --profile sanlock_3_8_5";
             }
             check(&arguments, "is violated");

@@ -33,7 +33,7 @@ fn compare(half: u64) {
         if is_missed
             || !is_explained
             || status == 1 && property.is_none()
-            || is_qualified && output.starts_with("No invariant is violated")
+            || is_qualified && output.starts_with("No violation within the bounds")
         {
             wrong.push(format!("file {seed}, simulated {simulated:?}:\n{text}\n{output}"));
         }
