@@ -19,7 +19,7 @@ use crate::setup::Setup;
 use crate::world::World;
 use expect_test::expect;
 use lease_core::format::{HostBlock, Sector};
-use lease_core::numbers::{Lver, Mbal};
+use lease_core::numbers::{HostId, Lver, Mbal};
 use lease_core::profile::Profile;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -111,6 +111,19 @@ fn a_block_that_falls_back_where_blocks_are_taken_to_grow_is_found() {
         space.finding(&space.as_it_is(after))
     };
     assert_eq!([4, 5, 6].map(lands), [Some(Finding::Panicked), None, None]);
+}
+
+// 3.8.5 reads only the blocks that the leader counts, and the world would hand it the others, too.
+#[test]
+fn a_read_that_misses_a_block_is_found() {
+    let with_blocks_for = |num_hosts| {
+        let mut setup = Setup::contenders(2, Profile::SANLOCK_3_8_5);
+        setup.hosts[1].memberships[0].host_id = HostId(40);
+        setup.resources[0].num_hosts = num_hosts;
+        let space = Ballots::new(Arc::new(setup), ONE_EACH).expect("a world of two hosts");
+        findings(&decide(&space, Order::BreadthFirst))
+    };
+    assert_eq!([40, 2].map(with_blocks_for), [vec![], vec![Finding::Panicked]]);
 }
 
 #[test]
