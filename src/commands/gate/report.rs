@@ -93,7 +93,7 @@ fn what_to_do(worst: &GateCheck<'_>, wrong: &[&GateCheck<'_>]) -> String {
     if !worst.is_stale() {
         // `expect` finds a new cause from the file itself.
         let without_fixes = Invocation { behaviours: String::new(), ..worst.invocation.clone() };
-        text += &witness_command(worst.scenario, &worst.judged, &without_fixes);
+        text += &witness_command(worst.scenario, &worst.judged, worst.account(&may_go_on), &without_fixes);
         if matches!(worst.variation, Variation::Fixes(_)) && worst.judged.guided.is_some() {
             text += "With --verbose, that command prints the name of the bug. To accept the bug, add it to \
                  split_brain_causes under [expect].\n";

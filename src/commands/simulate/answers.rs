@@ -21,14 +21,17 @@ use harness::internal::input::selection::word;
 use harness::internal::invocation::Invocation;
 use harness::internal::misuse::Misuse;
 use model::excuse::Excused;
-use model::history::Property;
+use model::history::{Property, Symptom};
 use remedies::Remedies;
+use reports::account::Account;
 use reports::excuses::{self, ExcusedIn};
 use reports::harm::HarmIn;
 use reports::results::{CampaignVerdict, CheckResult, Expectation, WitnessAdvice};
 use reports::{confirmed, outcome, table};
 use scenarios::origin::is_own;
-use scenarios::{Case, Claim, ProfileName, Run as _, RunRequest, SEARCHED, Scenario, Tested, Trace, hard_cases};
+use scenarios::{
+    Case, Claim, ProfileName, Run as _, RunRequest, SEARCHED, Scenario, Tested, Trace, Verdict, hard_cases,
+};
 use std::path::Path;
 
 /// In so many runs a scenario must hold without `--set`, before the answer blames that option.
@@ -205,8 +208,13 @@ fn holds_as_expected(judged: &CheckResult) -> bool {
 }
 
 /// Returns a line with the command that writes the violations of a result into the scenario's `[expect]`. Empty if
-/// that table fits, or if the command would not find the file from here.
-pub(crate) fn witness_command(scenario: &Scenario, judged: &CheckResult, invocation: &Invocation) -> String {
+/// that table fits, or if the command would not find the file from here. `shown` is the run that the answer describes.
+pub(crate) fn witness_command(
+    scenario: &Scenario,
+    judged: &CheckResult,
+    shown: Option<&Account>,
+    invocation: &Invocation,
+) -> String {
     let file = if is_own(scenario) { scenario.file.clone() } else { catalogue_file(&scenario.name) };
     // Witnesses are seeds of the file's engine, so a real sanlock, routes or other behaviours say nothing about them.
     let is_of_file = judged.sanlock.is_none() && judged.guided.is_none() && invocation.changes().is_empty();
@@ -216,8 +224,15 @@ pub(crate) fn witness_command(scenario: &Scenario, judged: &CheckResult, invocat
     let Some(advice) = judged.advice.as_ref().filter(fits) else {
         return String::new();
     };
+    let is_downtime =
+        |it: &Account| matches!(&it.verdict, Verdict::Violated(it) if it.symptom == Symptom::ForbiddenDowntime);
+    let has_limit = is_own(scenario) && scenario.forbidden().downtime_micros_max.is_some_and(|limit| limit > 0);
     let purpose = match advice {
         WitnessAdvice::Stale(_) => "To find other runs that show the expected failure",
+        // `expect` would accept a downtime of any length.
+        _ if has_limit && shown.is_some_and(is_downtime) => {
+            return "To accept a longer downtime, raise max_downtime under [expect].\n".to_owned();
+        }
         _ => "To accept this failure",
     };
     let is_searched = |seed: &u64| SEARCHED.contains(seed) || hard_cases::beside(scenario, &SEARCHED).contains(seed);

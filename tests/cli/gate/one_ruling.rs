@@ -1,7 +1,7 @@
 //! Files on which two parts of leaselab once ruled differently.
 
 use crate::support::own_file::again;
-use crate::support::{assert_has, cases, json, run, unwrapped};
+use crate::support::{assert_has, cases, folder, json, run, unwrapped};
 use leaselab::{Gate, ProfileName, Sim};
 use std::path::Path;
 
@@ -53,6 +53,21 @@ fn accepted_harm_is_measured_to_the_end_of_its_run() {
         let output = run(&folder, &format!("{words} accepted-downtime.toml --seeds 2"), 0);
         assert_has(&output, &["down", harm]);
     }
+}
+
+#[test]
+fn a_downtime_is_accepted_by_a_higher_limit_and_not_by_its_removal() {
+    let folder = folder("ruling-higher-limit");
+    let gate = |limit: &str, status| {
+        let text = "run = { profile = 'sanlock_3_8_5', duration = '450s' }\ncluster.hosts = 2\nresource = [{ name = 'vm' }]\n\
+                    vm = [{ name = 'vm', on = 'A', lease = 'vm' }]\nevent = [{ at = '100s', host = 'A', do = 'power-loss' }]";
+        std::fs::write(folder.join("my.toml"), format!("{text}\nexpect.{limit}")).unwrap();
+        run(&folder, "gate my.toml --quick --seeds 2", status)
+    };
+    let output = gate("max_downtime = '60s'", 1);
+    assert!(output.contains("raise max_downtime") && !output.contains("leaselab expect"), "{output}");
+    gate("max_downtime = '250s'", 0);
+    assert_has(&gate("never = ['downtime']", 1), &["leaselab expect"]);
 }
 
 #[test]

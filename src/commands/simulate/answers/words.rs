@@ -73,7 +73,8 @@ impl Answers<'_> {
             text += "The file names no profile, so this failure does not affect the exit status.\n";
         }
         if self.options.route.is_plain() && (decides && !has_cure || self.detail.verbose) {
-            text += &witness_command(subject.scenario, judged, self.invocation);
+            let shown = finished.run.as_ref().map(|run| &run.account);
+            text += &witness_command(subject.scenario, judged, shown, self.invocation);
         }
         if judged.guided.is_some() {
             text += OF_GUIDED_RUNS;
