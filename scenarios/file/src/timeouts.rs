@@ -2,9 +2,7 @@
 
 use crate::random::Range;
 use crate::scenario::Scenario;
-
-/// sanlock's default watchdog timeout, in seconds.
-const WATCHDOG: u64 = 60;
+use lease_core::profile::Parameters;
 
 /// The timeouts of one lockspace over all hosts, in seconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -21,7 +19,8 @@ pub struct LockspaceTimeouts {
 pub fn timeouts(scenario: &Scenario) -> Vec<LockspaceTimeouts> {
     let hosts = || scenario.hosts.iter();
     let of_hosts = span(hosts().map(|host| host.io_timeout));
-    let watchdog = span(hosts().map(|host| host.watchdog.unwrap_or(Range::exactly(WATCHDOG))));
+    let usual = Range::exactly(Parameters::default().watchdog_fire_timeout);
+    let watchdog = span(hosts().map(|host| host.watchdog.unwrap_or(usual)));
     let leases = &scenario.resources;
     let is_used = |index: &usize| leases.is_empty() || leases.iter().any(|it| usize::from(it.lockspace) == *index);
     let of_lockspace = |lockspace| {
