@@ -39,6 +39,9 @@ pub enum Need {
     LongerStall,
     SlowerExit,
     EarlierRestart,
+    /// Of a host that has lost power.
+    Reboot,
+    SecondMigration,
 }
 
 impl Need {
@@ -71,6 +74,8 @@ impl Need {
             Need::LongerStall => "a longer stall",
             Need::SlowerExit => "a process that outlives its signal for longer",
             Need::EarlierRestart => "an earlier restart of sanlock",
+            Need::Reboot => "a host that boots again after its power loss",
+            Need::SecondMigration => "a second migration",
         }
     }
 }
@@ -89,6 +94,8 @@ pub struct Allowance {
     pub exit: u64,
     /// The shortest time from a kill of the daemon to its restart.
     pub restart: u64,
+    /// Whether the scenario has more than two hosts. In a space of two, one that reboots can stand for another.
+    pub has_third_host: bool,
 }
 
 impl Allowance {

@@ -1,8 +1,12 @@
 //! `check` passes no part of a file unseen, and blames the file for no fault that it lacks.
 
 use crate::check::derived_verdicts::Checked;
-use crate::support::{assert_has, cases, run};
+use crate::support::{assert_has, cases, folder, run};
 use leaselab::{Gate, ModelCheck};
+use model::checker::allowance::Need;
+use scenarios::{DerivedWorlds, Scenario};
+use serde_json::json;
+use std::path::Path;
 
 #[test]
 #[ignore = "slow"]
@@ -77,4 +81,80 @@ fn a_search_says_which_violation_it_has_looked_for_or_only_counts() {
 fn the_command_that_tries_all_fixes_keeps_the_settings() {
     let text = run(&cases("whole-file-settings", "check"), "check errors-only.toml --set io_timeout=10", 1);
     assert_has(&text, &["leaselab check errors-only.toml --set io_timeout=10 --profile hardened"]);
+}
+
+const LEASED: &str = "resource = [{ name = 'vm' }]\nvm = [{ name = 'vm', on = 'A', lease = 'vm' }]";
+const UNLEASED: &str = "vm = [{ name = 'vm', on = 'A' }]";
+const LOSS: &str = "{ at = '100s', host = 'A', do = 'power-loss' }";
+const MIGRATION: &str = "{ at = '100s', host = 'A', do = 'migrate-vm', to = 'B' }";
+
+fn file(hosts: u8, tables: &str, events: &[&str]) -> String {
+    let run = "run.profile = 'sanlock_3_8_5'\nrun.duration = '450s'";
+    format!("{run}\ncluster.hosts = {hosts}\n{tables}\nevent = [{}]", events.join(", "))
+}
+
+/// Whether `check` finds a violation of the invariant within the file.
+fn violates(folder: &Path, file: &str, property: &str) -> bool {
+    std::fs::write(folder.join("my.toml"), file).unwrap();
+    let Checked { text, result, derived, .. } = Checked::of(folder, &format!("my.toml --property {property}"));
+    assert!(result["property"].is_null() || derived["path_needs"] == json!([]), "{text}");
+    result["property"] == property
+}
+
+#[test]
+fn a_host_stays_off_only_if_nothing_brings_a_host_back() {
+    let cut = |lasts| format!("{{ at = '20s', do = 'cut', lasts = '{lasts}' }}");
+    for (tables, events, reboots) in [
+        (LEASED, &[LOSS][..], false),
+        (LEASED, &["{ at = '100s', host = 'A', do = 'crash-kernel' }"], false),
+        (LEASED, &[LOSS, &cut("15s")], false),
+        (LEASED, &[LOSS, &cut("70s")], true),
+        (LEASED, &["{ at = '100s', host = 'A', do = 'power-loss', lasts = '20s' }"], true),
+        (LEASED, &[LOSS, "{ at = '120s', host = 'A', do = 'power-on' }"], true),
+        (LEASED, &[LOSS, "{ at = '120s', host = 'B', do = 'kill-daemon' }"], true),
+        (
+            &format!("{LEASED}\nmanager.power_management = 'honest'"),
+            &[LOSS, "{ at = '120s', host = 'A', do = 'switch-on' }"],
+            true,
+        ),
+        ("run.heal = false", &[LOSS], false),
+        ("run.heal = true", &[LOSS], true),
+    ] {
+        let scenario = Scenario::parse("my", "my.toml", &file(2, tables, events)).unwrap();
+        let derived = DerivedWorlds::of(&scenario, scenario.usual_profile()).unwrap();
+        assert_eq!(derived.allowance.allows(Need::Reboot), reboots, "{tables} {events:?}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_host_that_stays_off_rejoins_in_no_counterexample() {
+    let folder = folder("whole-file-off");
+    assert!(violates(&folder, &file(2, LEASED, &[LOSS, "{ at = '120s', host = 'A', do = 'power-on' }"]), "I-EX"));
+    assert!(!violates(&folder, &file(2, LEASED, &[LOSS]), "I-EX"));
+    // With a changed engine, each violation counts.
+    let Checked { text, derived, .. } = Checked::of(&folder, "my.toml --property I-EX --with own_vote");
+    assert_eq!(derived["path_needs"], json!(["a host that boots again after its power loss"]), "{text}");
+
+    // The manager's world has two hosts, so there a reboot also stands for a third one.
+    let confirmation = "{ at = '250s', host = 'A', do = 'confirm-rebooted' }";
+    let events = [LOSS, confirmation, "{ at = '400s', do = 'restore-database' }"];
+    assert_eq!([2, 3].map(|hosts| violates(&folder, &file(hosts, UNLEASED, &events), "I-ONE")), [false, true]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn only_a_migration_that_can_fail_leaves_a_stale_copy() {
+    let folder = folder("whole-file-moved");
+    for (events, is_stale) in [
+        (&[MIGRATION][..], false),
+        (&[MIGRATION, "{ at = '100s', do = 'cut', lasts = '15s' }"], false),
+        (&["{ at = '100s', host = 'A', do = 'migrate-vm', to = 'B', answer_lost = true }"], true),
+        (&[MIGRATION, "{ at = '100s..140s', host = 'B', do = 'crash-vm' }"], true),
+        (&[MIGRATION, "{ at = '100s..140s', host = 'B', do = 'shut-down-vm' }"], true),
+    ] {
+        for vm in [LEASED, UNLEASED] {
+            assert_eq!(violates(&folder, &file(2, vm, events), "I-IMAGE"), is_stale, "{vm} {events:?}");
+        }
+    }
 }

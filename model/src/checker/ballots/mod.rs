@@ -498,14 +498,16 @@ impl Ballots {
         // At most one late write is in flight at a time.
         let no_more_late_writes = monitor.late_writes == Some(0) || hosts.iter().any(|part| part.late);
         let no_more_crashes = monitor.crashes == Some(0);
+        let lacks = |need| self.allowance.is_some_and(|allowance| !allowance.allows(need));
         let exceeds_budget = |kind: Kind| {
             no_more_crashes && kind.is_crash()
+                || kind == Kind::Rejoin && lacks(Need::Reboot)
                 || no_more_late_writes && kind.is_late()
                 || kind.is_error() && monitor.errors == Some(0)
         };
         // The hosts with a read that may still sample this place on its own, one bit each.
         let pending_readers = |place: u8| hosts.iter().map(|part| (part.unsampled >> place & 1) << part.me).sum::<u8>();
-        let reads_at_once = self.allowance.is_some_and(|allowance| !allowance.allows(Need::SplitRead));
+        let reads_at_once = lacks(Need::SplitRead);
         // `None`: the state has no gap that could be stretched.
         let brief = (state.stretches > 1).then(|| draft.brief());
         for (me, part) in hosts.iter().enumerate() {

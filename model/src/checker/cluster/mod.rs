@@ -159,6 +159,8 @@ impl Space for Cluster {
     fn excess(&self, state: &State, action: Action, allowance: &Allowance) -> Option<Need> {
         let other = state.hosts[1 - usize::from(action.host)];
         let has_moved = state.place.host() == Some(Host(action.host)) && other.copy != Copied::Absent && other.link;
+        let has_lost_new_copy =
+            matches!(other.copy, Copied::Absent | Copied::Stopped) && allowance.allows(Need::VmStop);
         allowance.lacks(match (action.what, state.hosts[usize::from(action.host)].copy) {
             (ClusterStep::Fault(Fault::CutLink), _) => Need::LinkCut,
             (ClusterStep::Manager(Turn::CallSilent), _) if state.hosts[usize::from(action.host)].on => {
@@ -166,9 +168,10 @@ impl Space for Cluster {
             }
             (ClusterStep::Fault(Fault::CutPath), _) => Need::StorageCut,
             (ClusterStep::Fault(Fault::LosePower), _) => Need::Crash,
+            (ClusterStep::Fault(Fault::Boot), _) if !allowance.has_third_host => Need::Reboot,
             (ClusterStep::Machine(Step::End), Copied::Created | Copied::Running) => Need::VmCrash,
             (ClusterStep::Manager(Turn::Hear), Copied::Absent) if self.plan.migrations && has_moved => Need::LateReport,
-            (ClusterStep::Machine(Step::GoOn), Copied::HandedOver) => Need::FailedMigration,
+            (ClusterStep::Machine(Step::GoOn), Copied::HandedOver) if !has_lost_new_copy => Need::FailedMigration,
             _ => return None,
         })
     }

@@ -13,7 +13,9 @@ impl Contender {
                 self.excess_of_contender(state, allowance).or_else(|| self.excess_of_owner(state, allowance))
             }
             Action::Stall(_) => allowance.lacks(Need::TaskStall),
-            Action::Owner { step: OwnerStep::Reboots, .. } => allowance.lacks(Need::Crash),
+            Action::Owner { step: OwnerStep::Reboots, .. } => {
+                allowance.lacks(Need::Crash).or(allowance.lacks(Need::Reboot))
+            }
             _ => None,
         }
     }

@@ -70,7 +70,12 @@ impl Timed {
             }
             HostStep::StartDaemon => Need::DaemonRestart,
             HostStep::Release if on.client.guest.writes => Need::VmError,
-            HostStep::Release if on.client.guest.ran => Need::VmStop,
+            // A migration stops its source, too. But only a paused VM stays behind while it runs elsewhere.
+            HostStep::Release if on.client.guest.ran && !allowance.allows(Need::Migration) => Need::VmStop,
+            HostStep::Ask if on.client.guest.outdated => Need::VmStop,
+            HostStep::ReceiveMemory { memory, .. } if memory.outdated && allowance.allows(Need::Migration) => {
+                Need::SecondMigration
+            }
             HostStep::ReceiveMemory { .. } => Need::Migration,
             _ => return None,
         })

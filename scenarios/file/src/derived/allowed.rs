@@ -14,6 +14,7 @@ use model::manager::PowerManagement;
 use model::pool::PoolTask;
 
 const ENDLESS: u64 = u64::MAX;
+const CRASHES: &[Fault] = &[PowerLoss, Fence, Reinstall];
 const CUTS: &[Fault] = &[CutOne, CutAll, PathFails, ReadsFail, WritesFail, Revoke];
 const STALLS: &[Fault] = &[TaskStall, DaemonStall, HostPause, ClockStop];
 const SILENCES: &[Fault] = &[CutLink, LoseAnswers, DelayMessages, HostPause, ClockStop];
@@ -21,6 +22,8 @@ const ERRORS: &[Fault] = &[IoError, LostAnswer, ShortIo, Torn, TornInside, CawUn
 const DELAYS: &[Fault] = &[SlowIo, NearTimeout, LateWrite, LateAnswer, SplitRead];
 /// From one stamp until the next is on disk, there are two writes and a read.
 const IOS_OF_RENEWAL: u64 = 3;
+/// A lockspace fails eight io_timeouts after its last stamp. The renewals before and after an outage can take half of that.
+const TIMEOUTS_OF_FATAL_OUTAGE: u64 = 4;
 
 struct Faults<'a> {
     scenario: &'a Scenario,
@@ -53,9 +56,22 @@ pub(super) fn allowance(scenario: &Scenario, asked: &Asked) -> Allowance {
         |it| matches!(it, Command::Pool(PoolCommand::Task(PoolTask::RemoveLease(name))) if scenario.resources.iter().any(|lease| lease.name.as_bytes() == name.text())),
     );
     let is_fenced = has(SILENCES) && scenario.manager.power_management == PowerManagement::Honest;
+    let recovery = if has(CUTS) { sum([faults.recovery(), SECOND]) } else { 0 };
+    let outage = sum([faults.in_a_row(&[CUTS, STALLS].concat()), recovery]).div_ceil(SECOND) + of_io / SECOND;
+    let may_be_reset = is_fenced
+        || outage.saturating_mul(SECOND) >= TIMEOUTS_OF_FATAL_OUTAGE * timeout
+        || has(&[DaemonKill, WdmdKill, WdmdStall, HostPause]);
+    // A poll that fails can begin before the fault, and end after it.
+    let is_given_up = has(&[PowerLoss]) || faults.in_a_row(SILENCES) >= scenario.manager.settings.grace / 2;
+    let migration_fails = loses_answer || scenario.faults.get(MigrateVm).is_some();
+    let shuts_down = has(&[MigrateVm]) && has_event(scenario, |it| matches!(it, Command::Vm(VmCommand::ShutDown(_))));
+    // The source of a migration also resumes if the new copy ends at once.
+    let ends_copy = shuts_down || may_be_reset || is_given_up || has(CRASHES) || has(&[CrashVm]);
+    let leaves_copy = has(&[MigrateVm]) && (migration_fails || ends_copy);
     let mut allowance = Allowance::default();
     for (need, is_allowed) in [
-        (Need::Crash, has(&[PowerLoss, Fence, Reinstall])),
+        (Need::Crash, has(CRASHES)),
+        (Need::Reboot, may_be_reset || !faults.keep_hosts_off()),
         (Need::DaemonKill, has(&[DaemonKill])),
         (Need::DaemonRestart, restart != ENDLESS),
         (Need::DaemonStall, has(&[DaemonStall, HostPause])),
@@ -73,26 +89,26 @@ pub(super) fn allowance(scenario: &Scenario, asked: &Asked) -> Allowance {
                 && (scenario.workload.nowait_one_in != 1 || has_event(scenario, |it| matches!(it, Command::Spawn(_)))),
         ),
         (Need::LinkCut, has(SILENCES)),
-        // A poll that fails can begin before the fault, and end after it.
-        (Need::LongerLinkCut, has(&[PowerLoss]) || faults.in_a_row(SILENCES) >= scenario.manager.settings.grace / 2),
+        (Need::LongerLinkCut, is_given_up),
         (
             Need::LateReport,
             has(&[DelayMessages, LoseAnswers])
                 || has_event(scenario, |it| *it == Command::Vm(VmCommand::RestoreDatabase)),
         ),
         (Need::StorageCut, has(CUTS)),
-        (Need::VmCrash, has(&[CrashVm])),
+        (Need::VmCrash, has(&[CrashVm]) || shuts_down),
         (Need::VmError, faults.can_fail_vm()),
-        (Need::VmStop, faults.can_fail_vm() || has(&[SuspendVm, MigrateVm])),
+        (Need::VmStop, faults.can_fail_vm() || has(&[SuspendVm]) || leaves_copy),
         (Need::Migration, has(&[MigrateVm])),
-        (Need::FailedMigration, loses_answer || scenario.faults.get(MigrateVm).is_some()),
+        (Need::SecondMigration, migration_fails || faults.of(&[MigrateVm]).count() > 1),
+        (Need::FailedMigration, migration_fails),
         (Need::LeaseRemoval, removes_lease),
         (Need::PoolManagerEnd, is_fenced || asked.faults.iter().any(|fault| fault.ends_pool_manager(scenario))),
     ] {
         allowance.allow_if(need, is_allowed);
     }
-    let recovery = if has(CUTS) { sum([faults.recovery(), SECOND]) } else { 0 };
-    allowance.outage = sum([faults.in_a_row(&[CUTS, STALLS].concat()), recovery]).div_ceil(SECOND) + of_io / SECOND;
+    allowance.has_third_host = scenario.hosts.len() > 2;
+    allowance.outage = outage;
     allowance.stall = faults.in_a_row(&[DaemonStall, WdmdStall, HostPause, ClockStop]).div_ceil(SECOND);
     allowance.exit = sum([faults.exit(), stall]).div_ceil(SECOND);
     allowance.restart = restart / SECOND;
@@ -112,6 +128,20 @@ impl Faults<'_> {
         let drawn = self.of(kinds).filter(|it| it.event.is_none() && it.stated.trigger() == Trigger::Timed);
         let mut pauses = drawn.filter_map(|it| self.scenario.faults.get(it.stated)).map(|wish| wish.rate.low / 2);
         if pauses.any(|pause| pause <= total) { ENDLESS } else { total }
+    }
+
+    /// Whether hosts lose power, and each stays off for good.
+    fn keep_hosts_off(&self) -> bool {
+        let scenario = self.scenario;
+        let is_final = |fault: &AskedFault| {
+            fault.lasts.low == ENDLESS
+                && fault.event.is_some_and(|it| scenario.script[it].command.fault() == Some(PowerLoss))
+        };
+        let mut crashes = self.of(CRASHES).peekable();
+        crashes.peek().is_some()
+            && crashes.all(is_final)
+            && !scenario.run.heal
+            && !has_event(scenario, |it| matches!(it, Command::PowerOn | Command::Vm(VmCommand::SwitchOn)))
     }
 
     /// Returns by how much faults of single I/Os can delay a renewal.

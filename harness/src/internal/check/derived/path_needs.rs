@@ -28,7 +28,8 @@ struct PathFaults {
     landings: u64,
     /// How many writes had landed when the first part of each read was served.
     sampled: BTreeMap<IoId, u64>,
-    crashes: u32,
+    crashed: Vec<Host>,
+    reboots: bool,
     kills: u32,
 }
 
@@ -61,7 +62,8 @@ impl Sink for PathFaults {
             {
                 self.needs.insert(Need::SplitRead);
             }
-            Event::Chosen(Action::PowerLoss { .. }) => self.crashes += 1,
+            Event::Chosen(Action::PowerLoss { host }) => self.crashed.push(*host),
+            Event::Chosen(Action::PowerOn { host }) => self.reboots |= self.crashed.contains(host),
             Event::Chosen(Action::KillDaemon { .. }) => self.kills += 1,
             Event::Chosen(Action::Stall { host, part, .. }) => self.stalled.push((*host, *part, at)),
             Event::Chosen(Action::Resume { host, part }) => self.stalled.retain(|it| (it.0, it.1) != (*host, *part)),
@@ -111,7 +113,8 @@ fn compare(answer: &Answer, file: &DerivedWorlds<'_>, stand_ins: &mut Vec<String
     }
     let crashes = [Fault::PowerLoss, Fault::Fence, Fault::Reinstall].map(|fault| file.most(fault));
     let counts = [
-        (Need::Crash, path.crashes, crashes.into_iter().fold(0, u32::saturating_add)),
+        (Need::Crash, path.crashed.len() as u32, crashes.into_iter().fold(0, u32::saturating_add)),
+        (Need::Reboot, path.reboots.into(), allowance.allows(Need::Reboot).into()),
         (Need::DaemonKill, path.kills, file.most(Fault::DaemonKill)),
     ];
     for (need, count, most) in counts.into_iter().filter(|(_, count, most)| count > most) {
