@@ -103,6 +103,10 @@ fn violates(folder: &Path, file: &str, property: &str) -> bool {
 
 #[test]
 fn a_host_stays_off_only_if_nothing_brings_a_host_back() {
+    let allows_reboot = |text: &str| {
+        let scenario = Scenario::parse("my", "my.toml", text).unwrap();
+        DerivedWorlds::of(&scenario, scenario.usual_profile()).unwrap().allowance.allows(Need::Reboot)
+    };
     let cut = |lasts| format!("{{ at = '20s', do = 'cut', lasts = '{lasts}' }}");
     for (tables, events, reboots) in [
         (LEASED, &[LOSS][..], false),
@@ -120,10 +124,13 @@ fn a_host_stays_off_only_if_nothing_brings_a_host_back() {
         ("run.heal = false", &[LOSS], false),
         ("run.heal = true", &[LOSS], true),
     ] {
-        let scenario = Scenario::parse("my", "my.toml", &file(2, tables, events)).unwrap();
-        let derived = DerivedWorlds::of(&scenario, scenario.usual_profile()).unwrap();
-        assert_eq!(derived.allowance.allows(Need::Reboot), reboots, "{tables} {events:?}");
+        assert_eq!(allows_reboot(&file(2, tables, events)), reboots, "{tables} {events:?}");
     }
+    let with_id = |id| {
+        let hosts = format!("host = [{{ label = 'A' }}, {{ label = 'B' }}, {{ label = 'C', id = {id} }}]");
+        allows_reboot(&format!("run.heal = false\nexpect.beyond = true\n{hosts}\nevent = [{LOSS}]"))
+    };
+    assert_eq!([3, 1].map(with_id), [false, true]);
 }
 
 #[test]
@@ -157,4 +164,7 @@ fn only_a_migration_that_can_fail_leaves_a_stale_copy() {
             assert_eq!(violates(&folder, &file(2, vm, events), "I-IMAGE"), is_stale, "{vm} {events:?}");
         }
     }
+    // This cut could cost a lease, but it pauses no VM.
+    let cut = "{ at = '100s', host = 'B', do = 'cut', lasts = '45s' }";
+    assert!(!violates(&folder, &file(2, UNLEASED, &[MIGRATION, cut]), "I-IMAGE"));
 }

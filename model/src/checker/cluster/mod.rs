@@ -159,8 +159,8 @@ impl Space for Cluster {
     fn excess(&self, state: &State, action: Action, allowance: &Allowance) -> Option<Need> {
         let other = state.hosts[1 - usize::from(action.host)];
         let has_moved = state.place.host() == Some(Host(action.host)) && other.copy != Copied::Absent && other.link;
-        let has_lost_new_copy =
-            matches!(other.copy, Copied::Absent | Copied::Stopped) && allowance.allows(Need::VmStop);
+        let has_lost_new_copy = matches!(other.copy, Copied::Absent | Copied::Stopped)
+            && [Need::VmError, Need::VmCrash, Need::Crash].into_iter().any(|need| allowance.allows(need));
         allowance.lacks(match (action.what, state.hosts[usize::from(action.host)].copy) {
             (ClusterStep::Fault(Fault::CutLink), _) => Need::LinkCut,
             (ClusterStep::Manager(Turn::CallSilent), _) if state.hosts[usize::from(action.host)].on => {

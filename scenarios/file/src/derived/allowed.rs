@@ -12,6 +12,7 @@ use Fault::*;
 use model::checker::allowance::{Allowance, Need};
 use model::manager::PowerManagement;
 use model::pool::PoolTask;
+use std::collections::BTreeSet;
 
 const ENDLESS: u64 = u64::MAX;
 const CRASHES: &[Fault] = &[PowerLoss, Fence, Reinstall];
@@ -32,6 +33,12 @@ struct Faults<'a> {
 
 fn sum(times: impl IntoIterator<Item = u64>) -> u64 {
     times.into_iter().fold(0, u64::saturating_add)
+}
+
+/// Whether a host may take over the id of another. To a ballot, that is a reboot.
+fn may_share_id(Scenario { hosts, .. }: &Scenario) -> bool {
+    let ids: BTreeSet<_> = hosts.iter().map(|host| host.host_id).collect();
+    ids.len() < hosts.len() || hosts.iter().any(|host| !host.ids.is_empty())
 }
 
 /// Returns how long cuts can hold back one I/O, in microseconds.
@@ -71,7 +78,7 @@ pub(super) fn allowance(scenario: &Scenario, asked: &Asked) -> Allowance {
     let mut allowance = Allowance::default();
     for (need, is_allowed) in [
         (Need::Crash, has(CRASHES)),
-        (Need::Reboot, may_be_reset || !faults.keep_hosts_off()),
+        (Need::Reboot, may_be_reset || may_share_id(scenario) || !faults.keep_hosts_off()),
         (Need::DaemonKill, has(&[DaemonKill])),
         (Need::DaemonRestart, restart != ENDLESS),
         (Need::DaemonStall, has(&[DaemonStall, HostPause])),
