@@ -177,7 +177,10 @@ fn terminal_trace_and_page_tell_of_one_run_and_each_suggestion_works() {
                 assert!(violated.is_none_or(|it| html.contains(&format!("The invariant is {it}"))), "{context}");
             }
 
-            for command in suggested(&text) {
+            // Only `--verbose` says what to do with a trace.
+            let verbose = trace.then(|| stdout(&leaselab_in(&folder, &[&words[..], &["--verbose"]].concat())));
+            let of_trace = suggested(&verbose.unwrap_or_default()).into_iter().filter(|it| it.contains("run.trace"));
+            for command in suggested(&text).into_iter().chain(of_trace) {
                 // A replay depends on the trace of this combination.
                 if !command.contains("replay") && !tried.insert(command.clone()) {
                     continue;
