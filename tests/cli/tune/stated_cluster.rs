@@ -71,11 +71,7 @@ fn a_hosted_engine_on_nfs_gets_settings_steps_and_a_gate() {
     if is_deep() {
         let gates = text.lines().filter_map(|line| line.strip_prefix("leaselab ")).collect::<Vec<_>>();
         run(&folder, &format!("{} --quick --fail-fast", gates[0]), 1);
-        check(
-            &run(&folder, &format!("{} --quick", gates[1]), 0),
-            &["only on the hosts on which the file allows them"],
-            &[],
-        );
+        check(&run(&folder, &format!("{} --quick", gates[1]), 0), &["40 (kills_allowed_on)"], &[]);
     }
 }
 

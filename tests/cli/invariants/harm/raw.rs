@@ -186,6 +186,7 @@ impl Sink for Raw<'_> {
         match remark {
             Remark::Healing(at) => self.healing(at),
             Remark::StoppedOnPurpose(at, vm) => self.stopped_on_purpose(at, vm),
+            Remark::EndsByItself(host, vm) => _ = self.1.guests.entry((host, vm)).and_modify(|failed| *failed = false),
             Remark::ToldToStart(at, thing) if !self.1.is_over && self.1.needed.insert(thing) => {
                 self.1.starting.insert(thing);
                 self.1.look(at, has_volumes, 2_000_000);
