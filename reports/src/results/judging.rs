@@ -182,11 +182,14 @@ impl CampaignFacts<'_> {
         if let Some(what) = &campaign.unrepeatable {
             return what.clone();
         }
+        if ruling == Ruling::NotExercised && !campaign.breaches.is_empty() {
+            let found = campaign.breaches.iter().map(|found| format!("{} with seed {}", found.property, found.seed));
+            let gap = reason_of_gaps(gaps)
+                .unwrap_or_else(|| format!("this did not happen: {}", gaps.never_happened.join(", ")));
+            return format!("only accepted violations ({}), but {gap}", Vec::from_iter(found).join(", "));
+        }
         if let Some(why) = reason_of_gaps(gaps).filter(|_| ruling == Ruling::NotExercised) {
             return why;
-        }
-        if ruling == Ruling::NotExercised && !campaign.breaches.is_empty() {
-            return format!("only accepted violations, but this did not happen: {}", gaps.never_happened.join(", "));
         }
         let mut why = match campaign.breaches.is_empty() {
             true => campaign.reason_without_violation(

@@ -194,6 +194,15 @@ fn a_fault_that_tests_nothing_gets_a_warning_although_another_hits() {
 }
 
 #[test]
+fn a_limit_that_the_profile_cannot_test_hides_no_accepted_split_brain() {
+    let folder = desk("untestable-limit", &read(&root().join("tests/released/stored/stories/pool.toml")));
+    let answer = run(&folder, "simulate my.toml --profile without_leases --seeds 2", 3);
+    for words in ["I-SPM with seed 0", "restart_within has no effect here"] {
+        assert!(answer.contains(words), "expected {words:?} in {answer}");
+    }
+}
+
+#[test]
 #[ignore = "slow"]
 fn an_accepted_violation_hides_no_forbidden_harm() {
     // In the first file, the kill comes before the two copies. In the second, it follows them.
