@@ -9,7 +9,7 @@ use serde_json::Value;
 use std::path::Path;
 
 /// For each scenario, the command, its exit status, and the result.
-const STORIES: [(&str, i32, &str); 61] = [
+const STORIES: [(&str, i32, &str); 63] = [
     ("simulate every-key.toml --seed 1", 3, "not exercised"),
     ("simulate daemon-killed.toml", 0, "holds"),
     ("simulate daemon-killed.toml --profile sanlock_3_8_5", 0, "violated I-EX"),
@@ -23,7 +23,8 @@ const STORIES: [(&str, i32, &str); 61] = [
     ("check world-machines.toml", 0, "holds"),
     ("check world-cluster.toml", 0, "violated I-IMAGE"),
     ("simulate pool.toml --seeds 0..5", 0, "holds"),
-    ("simulate pool.toml --profile without_leases", 0, "violated I-SPM"),
+    // Up to 0.7.0 this call exited 0, although that profile does not test the file's `restart_within`.
+    ("simulate pool.toml --profile without_leases", 3, "not exercised"),
     ("simulate hosted-engine.toml --seeds 0..5", 0, "holds"),
     ("simulate incident.toml --seeds 0..3", 0, "holds"),
     ("check world-pool.toml", 0, "holds"),
@@ -72,6 +73,9 @@ const STORIES: [(&str, i32, &str); 61] = [
     ("check world-walks.toml", 0, "undecided"),
     ("simulate accepted-harm.toml --seeds 2", 0, "violated I-UP"),
     ("simulate accepted-causes.toml --seed 28", 0, "violated I-EX"),
+    // Up to 0.7.0 these exited 0. The first does not test `restart_within`, and the second accepts only I-IMAGE.
+    ("simulate virtual-machine.toml --profile without_leases --seed 1", 3, "not exercised"),
+    ("check world-cluster.toml --profile without_leases", 1, "violated I-ONE"),
 ];
 
 /// The option that spares the quick tests the search for a failure's cause, where they read only the JSON.
