@@ -38,8 +38,9 @@ fn pauses_do_not_change_a_run() {
             Ok(())
         });
         let outcome = simulate(&scenario, profile, seed, &mut ());
-        let digest = result.as_ref().err().map_or(digest, |error| error.trace().unwrap().digest);
-        assert_eq!((digest, result.is_ok()), (outcome.digest, outcome.verdict.holds()), "{}", scenario.name);
+        let digest = result.as_ref().err().and_then(Error::trace).map_or(digest, |trace| trace.digest);
+        let passes = outcome.verdict.holds() && !outcome.happened.contains(&false);
+        assert_eq!((digest, result.is_ok()), (outcome.digest, passes), "{}", scenario.name);
     }
 }
 
