@@ -183,7 +183,10 @@ impl CampaignFacts<'_> {
             return what.clone();
         }
         if ruling == Ruling::NotExercised && !campaign.breaches.is_empty() {
-            let found = campaign.breaches.iter().map(|found| format!("{} with seed {}", found.property, found.seed));
+            let found = campaign.breaches.iter().map(|found| {
+                let after = found.after.as_ref().map_or(String::new(), |first| format!(" after {first}"));
+                format!("{}{after} with seed {}", found.property, found.seed)
+            });
             let gap = reason_of_gaps(gaps)
                 .unwrap_or_else(|| format!("this did not happen: {}", gaps.never_happened.join(", ")));
             return format!("only accepted violations ({}), but {gap}", Vec::from_iter(found).join(", "));
