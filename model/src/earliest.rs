@@ -4,13 +4,16 @@
 use crate::instant::Instant;
 use crate::setup::{Host, Setup};
 
-/// Whether a step at this time asserts that the kept deadlines are those of all hosts. The `dev` build does so
-/// at each step of a small cluster. A large cluster takes one step in as many as it has hosts, so that the cost of a
-/// step does not grow with it.
+/// Whether a step at this time asserts that the kept deadlines are those of all hosts. The `dev` build does so at each
+/// step of a small cluster. A large one takes one step in as many as it has hosts and leases, so that the cost of a step
+/// does not grow with it.
 #[inline(always)]
 pub(crate) fn checks_caches(setup: &Setup, at: Instant) -> bool {
     const SMALL: usize = 32;
-    cfg!(checks_itself) && (setup.hosts.len() <= SMALL || at.0.is_multiple_of(setup.hosts.len() as u64))
+    let (hosts, leases) = (setup.hosts.len(), setup.resources.len());
+    // Many steps come at round times, which are multiples of many sizes.
+    let scattered = || at.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
+    cfg!(checks_itself) && (hosts.max(leases) <= SMALL || scattered().is_multiple_of((hosts + leases) as u64))
 }
 
 /// One deadline for each host.

@@ -102,6 +102,16 @@ impl HarmIn {
         self.kinds().iter().map(|it| it.failed_writes).sum()
     }
 
+    /// `None`: one has lasted to the end of its run.
+    #[doc(hidden)]
+    pub fn longest_downtime_seconds(&self) -> Option<f64> {
+        self.kinds().iter().all(|it| it.downtime.longer.is_empty()).then(|| self.longest_seconds())
+    }
+
+    fn longest_seconds(&self) -> f64 {
+        self.kinds().iter().filter_map(|it| it.downtime.quantile(1.0)).map(|it| it.seconds).fold(0.0, f64::max)
+    }
+
     /// Returns the title and the cell of each figure of a table, with its limit. A cell is empty if a figure that most
     /// tables lack is zero.
     pub fn cells(&self, scenario: &Scenario) -> [(&'static str, String); 7] {
@@ -110,10 +120,13 @@ impl HarmIn {
         let rare = |number: u64, is_limited: bool| {
             if number > 0 || is_limited { count(number, is_limited) } else { String::new() }
         };
-        let longest =
-            self.kinds().iter().filter_map(|it| it.downtime.quantile(1.0)).map(|it| it.seconds).fold(0.0, f64::max);
-        let is_unfinished = self.kinds().iter().any(|it| !it.downtime.longer.is_empty());
+        let (longest, is_unfinished) = (self.longest_seconds(), self.longest_downtime_seconds().is_none());
         let limit = forbidden.downtime_micros_max.map_or(String::new(), |it| format!(" (limit {} s)", it as f64 / 1e6));
+        // A limit that only some hosts have does not fit beside a sum over all.
+        let failed_writes = match forbidden.failed_write && !forbidden.failed_writes_allowed_on.is_empty() {
+            true => format!("{} (failed_writes_allowed_on)", grouped(self.failed_writes())),
+            false => rare(self.failed_writes(), forbidden.failed_write),
+        };
         let kills = match forbidden.kill && !forbidden.kills_allowed_on.is_empty() {
             true => format!("{} (kills_allowed_on)", grouped(self.kills())),
             false => count(self.kills(), forbidden.kill),
@@ -122,7 +135,7 @@ impl HarmIn {
             ("kills", kills),
             ("resets", count(self.resets, forbidden.reset)),
             ("longest downtime", format!("{}{longest:.0} s{limit}", if is_unfinished { "over " } else { "" })),
-            ("failed writes", rare(self.failed_writes(), forbidden.failed_write)),
+            ("failed writes", failed_writes),
             ("lost leases", rare(if self.kills() > 0 { 0 } else { self.runs_with_lost_leases }, false)),
             ("failed joins", rare(self.hosts_never_joined, false)),
             ("two writers", rare(self.runs_with_shared_writers, false)),
@@ -256,7 +269,6 @@ pub fn lines<'a>(all: &[HarmIn], judged: impl IntoIterator<Item = &'a CheckResul
     const NAMED: usize = 3;
     let held = judged.into_iter().collect::<Vec<_>>();
     let mut harmed = Vec::new();
-    // Files in two folders can have one name, and each has its own harm.
     for harm in all {
         let has_held = held.iter().any(|held| held.scenario == harm.scenario && held.profile == harm.profile);
         if has_held && !harm.sentences().is_empty() {
@@ -282,26 +294,35 @@ pub fn lines<'a>(all: &[HarmIn], judged: impl IntoIterator<Item = &'a CheckResul
 pub fn limits_held(harm: &HarmIn, scenario: &Scenario) -> String {
     let forbidden = scenario.forbidden();
     let no_kill = if forbidden.kills_allowed_on.is_empty() { "no kill" } else { "no kill outside kills_allowed_on" };
-    let kinds = [(forbidden.kill, no_kill), (forbidden.reset, "no reset"), (forbidden.failed_write, "no failed write")];
+    let no_failed_write = match forbidden.failed_writes_allowed_on.is_empty() {
+        true => "no failed write",
+        false => "no failed write outside failed_writes_allowed_on",
+    };
+    let kinds = [(forbidden.kill, no_kill), (forbidden.reset, "no reset"), (forbidden.failed_write, no_failed_write)];
     let mut limits =
         kinds.iter().filter(|(is_set, _)| *is_set).map(|(_, words)| (*words).to_owned()).collect::<Vec<_>>();
     limits.extend(forbidden.downtime_micros_max.map(|micros| format!("at most {} s of downtime", micros as f64 / 1e6)));
     let held = if limits.is_empty() { String::new() } else { format!("The limits held: {}.\n", limits.join(", ")) };
-    held + &how_to_forbid([(harm, scenario)])
+    held + &how_to_forbid([(harm, scenario)], false)
 }
 
-/// Returns a line that says how to forbid the harm that has passed for lack of a limit. Empty: that was only downtime.
-pub fn how_to_forbid<'a>(all: impl IntoIterator<Item = (&'a HarmIn, &'a Scenario)>) -> String {
-    let mut never = [("kill", false), ("reset", false), ("failed-write", false)];
-    for (harm, scenario) in all {
+/// Returns the lines that say how to forbid the harm that has passed for lack of a limit. Empty: that was only downtime.
+/// `names_files`: whether the output is about several.
+pub fn how_to_forbid<'a>(all: impl IntoIterator<Item = (&'a HarmIn, &'a Scenario)>, names_files: bool) -> String {
+    let hints = all.into_iter().filter_map(|(harm, scenario)| {
         let forbidden = scenario.forbidden();
-        never[0].1 |= !forbidden.kill && harm.kills() > 0;
-        never[1].1 |= !forbidden.reset && harm.resets > 0;
-        never[2].1 |= !forbidden.failed_write && harm.failed_writes() > 0 && harm.kills() + harm.resets == 0;
-    }
-    match &never.iter().filter(|(_, has_passed)| *has_passed).map(|(word, _)| *word).collect::<Vec<_>>()[..] {
-        [] => String::new(),
-        words => format!("To fail for such harm, add {words:?} to `never` under [expect].\n"),
+        let never = [
+            ("kill", !forbidden.kill && harm.kills() > 0),
+            ("reset", !forbidden.reset && harm.resets > 0),
+            ("failed-write", !forbidden.failed_write && harm.failed_writes() > 0 && harm.kills() + harm.resets == 0),
+        ];
+        let words = never.iter().filter(|(_, has_passed)| *has_passed).map(|(word, _)| *word).collect::<Vec<_>>();
+        let hint = format!("To fail for such harm, add {words:?} to `never` under [expect].");
+        (!words.is_empty()).then_some((scenario.name.as_str(), hint))
+    });
+    match names_files {
+        true => crate::tested::with_files(hints),
+        false => hints.take(1).map(|(_, hint)| hint + "\n").collect(),
     }
 }
 

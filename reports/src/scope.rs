@@ -66,6 +66,47 @@ pub struct Scope {
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub broken_assumptions: Vec<AssumptionBrokenIn>,
+    /// Of a red gate: one for each cluster with a failed run.
+    #[doc(hidden)]
+    #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
+    pub remedies: Vec<ClusterRemedy>,
+}
+
+/// Why the files about one cluster have failed, and what to do.
+#[doc(hidden)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
+#[non_exhaustive]
+pub struct ClusterRemedy {
+    pub scenarios: Vec<String>,
+    /// The settings to add, as `--set` takes them. `None`: no setting helps.
+    pub set: Option<String>,
+    /// The command that repeats the runs which those have passed.
+    pub confirm: Option<String>,
+    /// The scenarios that fail with them, too.
+    pub unmet: Vec<UnmetScenario>,
+    /// Empty: no cause is known.
+    pub why: String,
+    pub what_to_do: String,
+}
+
+#[doc(hidden)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[non_exhaustive]
+pub struct UnmetScenario {
+    scenario: String,
+    conflicts_with: Vec<String>,
+    needed_max_downtime_seconds: Option<u64>,
+}
+
+impl UnmetScenario {
+    #[doc(hidden)]
+    pub fn new(
+        scenario: String,
+        conflicts_with: Vec<String>,
+        needed_max_downtime_seconds: Option<u64>,
+    ) -> UnmetScenario {
+        UnmetScenario { scenario, conflicts_with, needed_max_downtime_seconds }
+    }
 }
 
 /// The assumption that the violating run of one result has broken.

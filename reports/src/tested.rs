@@ -67,15 +67,20 @@ pub fn unsafe_settings(scenario: &Scenario, profile: ProfileName) -> Option<Stri
     (!warnings.is_empty() && is_of_user(scenario)).then(|| warnings.join(" "))
 }
 
-/// Returns a line for each warning, with its scenario. One that holds under several profiles stands once.
+/// Returns a line for each warning, with its scenarios.
 pub fn lines(all: &[TestedIn]) -> String {
-    let mut lines = Vec::new();
-    for tested in all {
-        for line in tested.warnings.iter().map(|warning| format!("{}: {warning}\n", shown(&tested.scenario))) {
-            if !lines.contains(&line) {
-                lines.push(line);
-            }
+    with_files(all.iter().flat_map(|tested| tested.warnings.iter().map(|it| (tested.scenario.as_str(), it.clone()))))
+}
+
+/// Returns a line for each different sentence, after the names of the scenarios that it is about.
+pub fn with_files<'a>(all: impl IntoIterator<Item = (&'a str, String)>) -> String {
+    let mut lines = Vec::<(Vec<&str>, String)>::new();
+    for (name, sentence) in all {
+        match lines.iter_mut().find(|(_, known)| *known == sentence) {
+            Some((names, _)) if names.contains(&name) => {}
+            Some((names, _)) => names.push(name),
+            None => lines.push((vec![name], sentence)),
         }
     }
-    lines.concat()
+    lines.iter().map(|(names, sentence)| format!("{}: {sentence}\n", shown(&names.join(", ")))).collect()
 }

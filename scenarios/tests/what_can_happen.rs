@@ -38,7 +38,8 @@ const NOT_DRAWN: &[(&str, Reason)] = &[
     ("incident site host.label event.procedure", Irrelevant("only reports and emulated hosts read them")),
     (
         "expect.hardened expect.sanlock_3_8_5 expect.sanlock_5_1 expect.without_leases expect.bugs expect.pinned \
-         expect.never expect.kills_allowed_on expect.max_downtime expect.lesser_violations run.bound",
+         expect.never expect.kills_allowed_on expect.failed_writes_allowed_on \
+         expect.max_downtime expect.lesser_violations run.bound",
         Irrelevant("they say how a run is judged"),
     ),
     ("behaviours run.profile host.profile faults.NAME.only", Irrelevant("the command line chooses the engine")),

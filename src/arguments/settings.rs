@@ -8,7 +8,7 @@ use scenarios::{ProfileName, Scenario, Settings};
 
 #[derive(Args, Debug)]
 pub(crate) struct SettingOptions {
-    /// Run the scenarios with other settings, such as io_timeout=15,no_path_retry=24, or with faults, such as
+    /// Run the scenarios with other settings, such as io_timeout=15,no_path_retry=25, or with faults, such as
     /// latency=1ms..200ms,power-loss=2min. The keys are those of what-if.
     /// If you repeat the option, all its settings apply together
     #[arg(long, value_name = "KEY=VALUE,...", requires = "scenarios")]

@@ -8,6 +8,7 @@ mod files;
 mod green;
 mod pages;
 mod real;
+mod remedies;
 mod report;
 mod review;
 mod watcher;
@@ -119,6 +120,22 @@ impl Arguments {
         .with_seeds(self.seeds.clone())
     }
 
+    /// Returns the options that choose the runs, to append to a command.
+    fn choice_of_runs(&self) -> String {
+        let options = [
+            self.quick.then(|| " --quick".to_owned()),
+            self.seeds.as_ref().map(|seeds| format!(" --seeds {seeds:?}")),
+            self.first_seed.map(|seed| format!(" --first-seed {seed}")),
+            self.profile.map(|profile| format!(" --profile {profile}")),
+        ];
+        options.into_iter().flatten().collect()
+    }
+
+    /// Whether anyone sees more than the first line of the answer.
+    fn is_read(&self, screen: &Screen) -> bool {
+        !screen.is_quiet || self.report.is_some() || self.files.json.is_some() || self.files.junit.is_some()
+    }
+
     /// Returns the file for the detailed report, and creates the folder of `--report` if it is new. `None` if no file
     /// was named and `target/gate.txt` cannot be used.
     fn report_file(&self) -> Result<Option<Destination>, Misuse> {
@@ -169,18 +186,24 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     if let Err(error) = work.write_accepted(&results, comparison) {
         screen.report_write_error(&error);
     }
-    let answer =
-        Answer { work: &work, findings: &findings, self_tests: &self_tests, results: &results, comparison, seconds };
-    deliver(&answer, report_file.as_ref(), outputs, screen)
+    let (findings, self_tests, results) = (&findings, &self_tests, &results);
+    let answer = Answer { work: &work, findings, self_tests, results, comparison, seconds, remedies: Vec::new() };
+    deliver(answer, report_file.as_ref(), outputs, screen)
 }
 
-/// Writes the files of an answer, and prints it. Returns the exit status.
+/// Prints an answer, and writes its files. The verdict comes before the search for remedies. Returns the exit status.
 fn deliver(
-    answer: &Answer<'_>,
+    mut answer: Answer<'_>,
     report_file: Option<&Destination>,
     outputs: Outputs,
     screen: &mut Screen,
 ) -> Result<u8, Misuse> {
+    let is_interrupted = interrupt::interrupted() && !answer.findings.unfinished.is_empty();
+    // The files are written even if the screen fails.
+    let printed = answer.print_verdict(is_interrupted, screen);
+    if answer.is_red() && answer.work.arguments.is_read(screen) {
+        answer.remedies = remedies::search(answer.work, &answer.findings.checked);
+    }
     let mut judged: Vec<CheckResult> = answer.findings.checked.iter().map(|check| check.judged.clone()).collect();
     if let Err(error) = answer.write_pages(&mut judged) {
         screen.report_write_error(&error);
@@ -192,8 +215,7 @@ fn deliver(
             Err(error) => screen.report_write_error(&error),
         }
     }
-    let is_interrupted = interrupt::interrupted() && !answer.findings.unfinished.is_empty();
-    answer.print(&judged, written_report, is_interrupted, screen)?;
+    answer.print(printed?, &judged, written_report, is_interrupted, screen)?;
     if let Err(error) = answer.write_results(&judged, outputs) {
         screen.report_write_error(&error);
     }

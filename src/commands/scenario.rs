@@ -1,6 +1,7 @@
 //! `scenario`: `new` writes a file to start from. `import` creates a scenario from the logs and other files of an
 //! incident, and from images of lease disks. `show` prints a scenario of the built-in catalogue.
 
+mod folder;
 mod incident;
 mod new;
 mod show;
@@ -61,7 +62,8 @@ pub(crate) struct Import {
     /// Replace the names of hosts, processes, VMs, lockspaces and resources
     #[arg(long)]
     anonymise: bool,
-    /// Where to write the scenario; by default to standard output, unless --report is given
+    /// Where to write the scenario; by default to standard output, unless --report is given. Given a directory, such
+    /// as leases/, write cluster.toml and a file for each usual failure of a running cluster
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
     /// Also simulate the incident, and write an HTML report: which VMs were down, why, and what would have helped
@@ -83,7 +85,14 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
 
 /// Runs `scenario import`: reads the files of an incident, and writes the scenario and, if requested, its page.
 fn run_import(arguments: &Import, screen: &mut Screen) -> Result<u8, Misuse> {
-    let output = Destination::of(arguments.output.as_deref(), Content::Other, arguments.force)?;
+    let directory = arguments.output.as_deref().filter(|path| folder::is_meant(path));
+    if directory.is_some() && arguments.report.is_some() {
+        return Err(Misuse::new(
+            "--report: expected a file after -o, found a directory. `leaselab gate` has --report, too",
+        ));
+    }
+    let output =
+        Destination::of(arguments.output.as_deref().filter(|_| directory.is_none()), Content::Other, arguments.force)?;
 
     // Find the files, each with its host. The folder of a storage domain counts as an image.
     let (domains, others): (Vec<_>, Vec<_>) = arguments.files.iter().partition(|given| is_domain(Path::new(given)));
@@ -106,11 +115,16 @@ fn run_import(arguments: &Import, screen: &mut Screen) -> Result<u8, Misuse> {
     let read = inputs::collect(&files, &mut |name, bytes| progress.set_done(bytes >> 20, name.to_owned()));
     let read = read.map_err(Misuse::new)?;
     drop(progress);
-    let (imported, hosts) =
-        import::import_with_hosts(&read, &images, &arguments.outage, arguments.anonymise).map_err(Misuse::new)?;
+    let import = if directory.is_some() { import::import_cluster } else { import::import_with_hosts };
+    let (imported, hosts) = import(&read, &images, &arguments.outage, arguments.anonymise).map_err(Misuse::new)?;
 
     remark_on_files(&imported, &dumps);
     import::vm_settings_not_simulated(&read).iter().for_each(|sentence| screen.warn(sentence));
+
+    if let Some(directory) = directory {
+        let cluster = folder::for_gate(&Scenario::parse("cluster", "the imported cluster", &imported.text)?);
+        return folder::write(directory, &cluster, arguments.force, screen);
+    }
 
     // Write the scenario and the page. With only a page, the scenario is not printed.
     match output {

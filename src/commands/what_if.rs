@@ -36,6 +36,7 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 use tune::advice::Advice;
+use tune::evidence::Outage;
 use tune::scripted;
 
 /// So many of the seeds also replay an incident at its logged moment.
@@ -262,7 +263,7 @@ impl<'a> Work<'a> {
             advice: advice.as_ref().filter(|it| self.is_safe(it)).map(|advice| Recommendation {
                 io_timeout: advice.io_timeout,
                 survives_all: advice.outlasting.is_none(),
-                text: timeout_advice::paragraph(advice, scenario, watchdog),
+                text: timeout_advice::paragraph(advice, scenario, watchdog) + self.about_other_wait(advice),
             }),
             warnings: self
                 .warnings_of_hazards()
@@ -283,6 +284,16 @@ impl<'a> Work<'a> {
 
             columns: Vec::new(),
             differences: Differences::default(),
+        }
+    }
+
+    /// Returns the sentence that must follow advice if the runs had its io_timeout with another wait for storage.
+    fn about_other_wait(&self, advice: &Advice) -> &'static str {
+        let mut tried =
+            self.variants.iter().filter(|it| scripted::longest_io_timeout(it) == advice.io_timeout).peekable();
+        match advice.raises() && tried.peek().is_some() && tried.all(|it| scripted::other_wait(it).is_some()) {
+            true => " These runs had another wait, and only this failure. The advised one also fits a longer outage.",
+            false => "",
         }
     }
 
@@ -407,7 +418,9 @@ fn advice_for(scenario: &Scenario, variants: &[Scenario], outage: Option<Duratio
             let own = scripted::longest_io_timeout(scenario);
             let is_present =
                 is_own(scenario) || variants.iter().any(|variant| scripted::longest_io_timeout(variant) == own);
-            Advice::of(&outages, if is_present { shortest.max(own) } else { shortest })
+            // As in all other advice, a range counts with its end.
+            let longest = outages.iter().filter_map(|it| Some(Outage::lasting(it.most()?, it.most())));
+            Advice::of(&longest.collect::<Vec<_>>(), if is_present { shortest.max(own) } else { shortest })
                 .filter(|advice| !advice.is_met_by(shortest))
         }
     }

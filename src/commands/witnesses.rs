@@ -6,19 +6,19 @@ mod renew;
 use crate::arguments::{Jobs, seeds};
 use crate::commands::simulate::answers::{CATALOGUE, catalogue_file};
 use crate::files::rewrite::{Rewrite, as_stored};
-use crate::files::scenarios::select;
+use crate::files::scenarios::print_warnings;
 use crate::terminal::interrupt;
 use crate::terminal::progress::Progress;
 use crate::terminal::screen::Screen;
 use clap::Args;
-use harness::internal::input::selection::Kind;
+use harness::internal::input::selection::{Kind, left_out, read_each, remarks};
 use harness::internal::misuse::Misuse;
 use harness::internal::renewal::has_baseline;
 use harness::internal::supervisor::{Supervisor, Update};
 use reports::account::rule;
 use reports::outcome::simulated;
 use scenarios::acceptance::{Acceptance, Accepted, Causes};
-use scenarios::origin::{is_own, with_text};
+use scenarios::origin::is_own;
 use scenarios::{Expected, Found, ProfileName, SEARCHED, Scenario, find_accepted, find_witnesses, text_accepting};
 use std::ops::Range;
 use std::path::Path;
@@ -48,16 +48,16 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     interrupt::listen();
     let words = files_of(&arguments.scenarios);
     let (mut files, mut long) = (Vec::new(), Vec::new());
-    for word in words.chunks(1) {
-        let is_directory = Path::new(&word[0]).is_dir();
-        for file in select(word, if is_directory && !arguments.renew { Kind::Stories } else { Kind::Any })?
-            .into_iter()
-            .map(as_stored)
-        {
+    let is_directory = |word: &str| Path::new(word).is_dir();
+    let found =
+        read_each(&words, |word| if is_directory(word) && !arguments.renew { Kind::Stories } else { Kind::Any })?;
+    print_warnings(remarks(&found.concat()).chain(left_out(&words, &found.concat())));
+    for (word, scenarios) in words.iter().zip(found) {
+        for file in scenarios.into_iter().map(as_stored) {
             let plan =
                 file.check.as_ref().filter(|_| file.judged_profiles().any(|profile| has_baseline(&file, profile)));
             match plan {
-                Some(plan) if plan.long && is_directory => long.push(file),
+                Some(plan) if plan.long && is_directory(word) => long.push(file),
                 None if !arguments.renew => files.push(Kind::Stories.require(file)?),
                 _ => files.push(file),
             }
@@ -120,12 +120,11 @@ fn accept(scenarios: Vec<Scenario>, arguments: &Arguments, screen: &mut Screen) 
                 screen.lines(&format!("{title}: {expected}, not written: {} is not a file\n", scenario.file))?;
                 continue;
             }
-            let text = text_accepting(&scenario, profile, &expected, accepted)?;
-            let changed = with_text(&scenario, &text)?;
-            Rewrite::new(&scenario, &text)?.write()?;
+            let rewrite = Rewrite::new(&scenario, |own| Ok(text_accepting(own, profile, &expected, accepted)?))?;
+            rewrite.write()?;
             has_accepted |= !found.witnesses.is_empty();
             // The next profile must change the new text, not the old one.
-            scenario = changed;
+            scenario = rewrite.changed;
             screen.prose(&(change_text(&scenario.file, profile, &found) + &scope_text(accepted)))?;
         }
     }

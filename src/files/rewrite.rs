@@ -2,10 +2,11 @@
 //! owner, extended attributes and symbolic links.
 
 use super::destination::Destination;
-use harness::internal::input::selection::load_file;
+use harness::internal::input::files::read_text;
+use harness::internal::input::selection::{load_file, parse_file};
 use harness::internal::misuse::{Misuse, plain};
-use scenarios::Scenario;
 use scenarios::origin::with_text;
+use scenarios::{Scenario, include};
 use std::ffi::OsString;
 use std::fs::{Metadata, OpenOptions};
 use std::io::Write as _;
@@ -18,9 +19,24 @@ const BYTE_ORDER_MARK: &str = "\u{feff}";
 
 /// Returns a scenario with the line ends of its file, so that an edit of its text keeps them.
 pub(crate) fn as_stored(scenario: Scenario) -> Scenario {
-    let stored = Path::new(&scenario.file).is_file().then(|| std::fs::read_to_string(&scenario.file).ok()).flatten();
-    let text = stored.as_deref().map(without_mark).filter(|text| text.lines().eq(scenario.text.lines()));
-    text.and_then(|text| with_text(&scenario, text).ok()).unwrap_or(scenario)
+    with_stored_line_ends(&scenario.file, &scenario.text)
+        .and_then(|text| with_text(&scenario, &text).ok())
+        .unwrap_or(scenario)
+}
+
+/// `None`: the file differs from `text` in more than that.
+fn with_stored_line_ends(file: &str, text: &str) -> Option<String> {
+    let stored = Path::new(file).is_file().then(|| std::fs::read_to_string(file).ok())??;
+    Some(without_mark(&stored)).filter(|stored| stored.lines().eq(text.lines())).map(str::to_owned)
+}
+
+/// Returns a scenario with the text of its own file, without what that includes. It is good only for an edit.
+fn own_part(scenario: &Scenario) -> Result<Scenario, Misuse> {
+    if include::inclusion(scenario).is_none() {
+        return Ok(scenario.clone());
+    }
+    let text = include::plain(&read_text(Path::new(&scenario.file))?);
+    Ok(Scenario { text: with_stored_line_ends(&scenario.file, &text).unwrap_or(text), ..scenario.clone() })
 }
 
 fn without_mark(text: &str) -> &str {
@@ -36,18 +52,32 @@ pub(crate) struct Rewrite {
     text: String,
     /// The end of an error: the lines that the user can write instead.
     by_hand: String,
+    /// What the file says after the edit.
+    pub(crate) changed: Scenario,
 }
 
 impl Rewrite {
-    /// Prepares to give the file of `old` this `text`. Fails if someone has edited it since it was read, or if something
-    /// would be lost.
-    pub(crate) fn new(old: &Scenario, text: &str) -> Result<Rewrite, Misuse> {
+    /// Prepares to give the file of `old` the text that `edit` makes of its own. Fails if someone has edited it since it was
+    /// read, or if something would be lost.
+    pub(crate) fn new(
+        old: &Scenario,
+        edit: impl FnOnce(&Scenario) -> Result<String, Misuse>,
+    ) -> Result<Rewrite, Misuse> {
         let (file, path) = (&old.file, Path::new(&old.file));
         if !load_file(path)?.text.lines().eq(old.text.lines()) {
             return Err(Misuse::new(format_args!(
                 "{file}: expected the text that was searched, found an edit. Try again"
             )));
         }
+        let old = own_part(old)?;
+        let text = &edit(&old)?;
+        if let Some(inclusion) = include::inclusion(&old).filter(|_| *text == old.text) {
+            let included = inclusion.file.display();
+            return Err(Misuse::new(format_args!(
+                "{file}: expected the stale entry in this file, found it in {included}"
+            )));
+        }
+        let changed = Scenario { name: old.name.clone(), ..parse_file(path, text)? };
         let by_hand = by_hand(&old.text, text);
         let refusal = |why: &str| Misuse::new(format_args!("{file}: {why}. {by_hand}"));
         let stored = std::fs::read_to_string(path).unwrap_or_default();
@@ -71,7 +101,7 @@ impl Rewrite {
         let attributes = names.map(|name| xattr::get_deref(path, &name).map(|value| (name, value.unwrap_or_default())));
         let attributes = attributes.collect::<Result<_, _>>().map_err(|error| refusal(&plain(&error)))?;
         let text = [&stored[..stored.len() - old.text.len()], text].concat();
-        Ok(Rewrite { destination: Destination::replacing(path)?, metadata, attributes, text, by_hand })
+        Ok(Rewrite { destination: Destination::replacing(path)?, metadata, attributes, text, by_hand, changed })
     }
 
     pub(crate) fn write(&self) -> Result<(), Misuse> {

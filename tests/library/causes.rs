@@ -138,7 +138,7 @@ fn a_rare_kill_is_blamed_on_the_nfs_timeout() {
     let run = run_of(&parse(FILER), ProfileName::Sanlock385, 86).expect("db is killed");
     let (named, page) = page_of(&run);
     assert_eq!(named, Some(Culprit::Setting(Key::FailsAfter)));
-    assert!(page.contains("The NFS timeout") && page.contains("135 s") && !page.contains("libvirt releases"));
+    assert!(page.contains("The NFS timeout") && page.contains("140 s") && !page.contains("libvirt releases"));
 }
 
 #[test]

@@ -34,14 +34,17 @@ pub(crate) fn folder(name: &str) -> PathBuf {
     folder
 }
 
-/// Returns a new folder with a copy of each file in a folder of `tests/data/cases`.
+/// Returns a new folder with a copy of a folder of `tests/data/cases`.
 pub(crate) fn cases(test: &str, group: &str) -> PathBuf {
-    let folder = folder(test);
-    for file in root().join("tests/data/cases").join(group).read_dir().unwrap().map(|entry| entry.unwrap().path()) {
-        if file.is_file() {
-            std::fs::copy(&file, folder.join(file.file_name().unwrap())).unwrap();
+    fn copy(from: &Path, to: &Path) {
+        std::fs::create_dir_all(to).unwrap();
+        for file in from.read_dir().unwrap().map(|entry| entry.unwrap().path()) {
+            let target = to.join(file.file_name().unwrap());
+            if file.is_dir() { copy(&file, &target) } else { std::fs::copy(&file, target).map(drop).unwrap() }
         }
     }
+    let folder = folder(test);
+    copy(&root().join("tests/data/cases").join(group), &folder);
     folder
 }
 

@@ -8,6 +8,7 @@ use unicode_width::UnicodeWidthStr as _;
 /// The width of running text, in columns.
 pub const WIDTH: usize = 80;
 
+const BULLET: &str = "* ";
 /// A line does not break before these words.
 const UNITS: [&str; 9] = ["ms", "s", "min", "h", "days", "%", "KiB", "MiB", "GiB"];
 /// The beginnings of the commands that an answer may propose.
@@ -31,6 +32,9 @@ pub fn lines(text: &str, columns: usize) -> String {
     let break_line = |line: &str| {
         if width(line) <= columns || is_to_copy(line) {
             return format!("{line}\n");
+        }
+        if let Some(item) = line.strip_prefix(BULLET) {
+            return fill(item, BULLET, &" ".repeat(BULLET.len()), columns);
         }
         // Two blanks end a column. A gap far to the right would leave too little space for the text.
         let gaps = line.char_indices().map(|(at, _)| at).filter(|at| line[..*at].ends_with("  "));

@@ -8,7 +8,7 @@ inputs:
     description: Traces of fixed bugs or directories of them, separated by spaces; patterns such as traces/*.trace are expanded, and may match nothing. No trace may reproduce its violation
     default: ""
   set:
-    description: Settings that override those of the scenarios (io_timeout=15,no_path_retry=24)
+    description: Settings that override those of the scenarios (io_timeout=15,no_path_retry=25)
     default: ""
   sanlock:
     description: The path of a sanlock program to run in place of leaselab's engine

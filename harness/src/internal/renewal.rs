@@ -8,7 +8,6 @@ use crate::internal::misuse::Misuse;
 use model::history::Property;
 use scenarios::acceptance::Acceptance;
 use scenarios::origin::is_own;
-use scenarios::origin::with_text;
 use scenarios::{
     Case, CheckPlan, Expected, ProfileName, Reason, RunRequest, SEARCHED, Scenario, Witness, find_failures,
     find_witnesses, text_with_count,
@@ -40,14 +39,14 @@ pub enum Baseline {
 }
 
 impl Baseline {
-    /// Returns the file with this baseline. `None`: there is nothing to write.
-    pub fn applied_to(&self, file: &Scenario, profile: ProfileName) -> Result<Option<Scenario>, Misuse> {
+    /// Returns the text of a file with this baseline.
+    pub fn written_into(&self, file: &Scenario, profile: ProfileName) -> Result<String, Misuse> {
         let text = match self {
             Baseline::Witnesses(expected) => Some(file.text_expecting(profile, expected)?),
             Baseline::Count { new, .. } => text_with_count(file, profile, *new),
             _ => None,
         };
-        Ok(text.map(|text| with_text(file, &text)).transpose()?)
+        Ok(text.unwrap_or_else(|| file.text.clone()))
     }
 }
 

@@ -74,7 +74,7 @@ impl Gate {
         Gate { derives_worlds: true, ..self }
     }
 
-    /// Adds settings such as `io_timeout=15,no_path_retry=24`, as `--set` does. The scenario keeps its
+    /// Adds settings such as `io_timeout=15,no_path_retry=25`, as `--set` does. The scenario keeps its
     /// expectations: if it expects a violation that no longer shows, the result is undecided.
     pub fn set(mut self, settings: impl Into<String>) -> Gate {
         self.settings.push(settings.into());
@@ -130,7 +130,7 @@ impl Gate {
             return Err(Misuse::new(mistake));
         }
         let (given, settings) = (Given::of(&self.sources)?, GivenSettings::parse(&self.settings)?);
-        let inputs = Inputs::sort(&given.words, &[])?;
+        let mut inputs = Inputs::sort(&given.words, &[])?;
         let mut traces = inputs
             .traces
             .iter()
@@ -140,6 +140,7 @@ impl Gate {
         if !inputs.scenarios.is_empty() {
             scenarios.extend(selection::read(&inputs.scenarios, Kind::Any)?);
         }
+        inputs.note_includes(&scenarios);
         let mut warnings = selection::remarks(&scenarios).chain(inputs.warnings()).collect::<Vec<_>>();
         warnings.extend(settings.remarks(&scenarios));
         let invocation = Invocation { settings: settings.value(), ..Invocation::default() };

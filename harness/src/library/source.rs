@@ -88,7 +88,10 @@ impl Given {
                     given.in_memory.push(Scenario::parse(&name, &format!("{name}.toml"), text)?);
                 }
                 Form::Parsed(scenario) => {
-                    let read = with_text(scenario, &scenario.text)?;
+                    let mut read = with_text(scenario, &scenario.text)?;
+                    if scenarios::include::inclusion(scenario).is_some() {
+                        read = Scenario { remarks: scenario.remarks.clone(), ..read.with_lines_of(scenario) };
+                    }
                     if read != **scenario && Scenario::named(&scenario.name).as_ref() != Some(scenario) {
                         return Err(Misuse::new(format_args!(
                             "{}: expected a scenario that matches its text, found changed fields. Edit the text",

@@ -3,7 +3,7 @@
 use crate::SECOND;
 use crate::observation::{Mishap, Observation};
 use crate::record::Record;
-use model::setup::Host;
+use model::setup::{Host, HostSet};
 use scenarios::Scenario;
 use std::collections::BTreeSet;
 
@@ -37,13 +37,13 @@ pub(crate) fn all(record: &Record, is_plain: bool) -> Vec<String> {
 pub(crate) fn forbidden(scenario: &Scenario, observation: &Observation) -> Vec<String> {
     let limits = scenario.forbidden();
     let mut broken = Vec::new();
+    let is_among = |allowed: HostSet, label: &str| {
+        (0..).zip(&scenario.hosts).any(|(index, host)| host.label == label && allowed.contains(Host(index)))
+    };
+    let mut forbidden = observation.clone();
+    forbidden.kills.retain(|kill| !is_among(limits.kills_allowed_on, &kill.host));
+    forbidden.failed_writes.retain(|write| !is_among(limits.failed_writes_allowed_on, &write.host));
     if limits.kill {
-        let is_allowed = |label: &str| {
-            let mut hosts = (0..).zip(&scenario.hosts);
-            hosts.any(|(index, host)| host.label == label && limits.kills_allowed_on.contains(Host(index)))
-        };
-        let mut forbidden = observation.clone();
-        forbidden.kills.retain(|kill| !is_allowed(&kill.host));
         broken.extend(kills(&forbidden, as_in_json));
     }
     // As in the simulator, a reset kills the users of its host.
@@ -55,7 +55,7 @@ pub(crate) fn forbidden(scenario: &Scenario, observation: &Observation) -> Vec<S
         broken.extend(resets(observation, as_in_json));
     }
     if limits.failed_write {
-        broken.extend(on_hosts("writes failed", &observation.failed_writes, as_in_json));
+        broken.extend(on_hosts("writes failed", &forbidden.failed_writes, as_in_json));
     }
     for subject in &observation.subjects {
         if let (Some(downtime), Some(most)) = (subject.downtime, limits.downtime_micros_max)

@@ -12,6 +12,7 @@ use reports::account::{Account, Severity, rule};
 use reports::harm::HarmIn;
 use reports::outcome;
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
+use reports::scope::ClusterRemedy;
 use scenarios::{ProfileName, Scenario};
 use std::path::Path;
 use text::html;
@@ -76,7 +77,7 @@ impl ChecksPage<'_> {
         notes: &str,
         more: &Html,
     ) -> String {
-        self.text_with_titles(None, &outcome::headline, command_of, notes, more)
+        self.text_with_titles(None, &outcome::headline, command_of, (&[], notes), more)
     }
 
     /// Returns the page of [`ChecksPage::text_with_section`] in the words of a caller that knows the runs.
@@ -87,7 +88,7 @@ impl ChecksPage<'_> {
         red_headline: Option<&str>,
         title_of: &dyn Fn(&CheckResult) -> String,
         command_of: &dyn Fn(&CheckResult) -> Option<String>,
-        notes: &str,
+        (remedies, notes): (&[ClusterRemedy], &str),
         more: &Html,
     ) -> String {
         let mut wrong = self.judged.iter().filter(|check| check.standing != Expectation::Expected).collect::<Vec<_>>();
@@ -112,9 +113,10 @@ impl ChecksPage<'_> {
         let real = self.judged.iter().find(|check| check.sanlock.is_some());
         let version = real.and_then(|check| check.sanlock.as_deref()?.split(' ').next());
         let body = html!(
-            "<div class=two>{}{}</div>\n{}<div class=two>{}{}</div>\n{}{}{}",
+            "<div class=two>{}{}</div>\n{}{}<div class=two>{}{}</div>\n{}{}{}",
             section("What failed", self.wrong_list(&wrong, title_of)),
             section("The worst failure, step by step", worst.unwrap_or_default()),
+            remedies.iter().map(remedy_sections).collect::<Html>(),
             section("Also worth knowing", remarks),
             section("Total results", self.totals_table()),
             section("See it yourself", self.commands(&wrong, command_of)),
@@ -366,4 +368,10 @@ fn meaning(judged: &CheckResult) -> String {
 fn link_to_page(judged: &CheckResult, text: &str) -> Html {
     let file = judged.page.as_ref().and_then(|page| Path::new(page).file_name());
     file.map_or_else(|| html!("{}", text), |file| link(&file.to_string_lossy(), text))
+}
+
+fn remedy_sections(remedy: &ClusterRemedy) -> Html {
+    let paragraph = |line: &str| html!("<p>{}</p>", text::html::with_code(line.trim_start_matches("* ")));
+    let [why, what_to_do] = [&remedy.why, &remedy.what_to_do].map(|text| text.lines().map(paragraph).collect::<Html>());
+    html!("<div class=two>{}{}</div>\n", section(remedies::WHY, why), section(remedies::WHAT_TO_DO, what_to_do))
 }

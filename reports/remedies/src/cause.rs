@@ -8,7 +8,8 @@ use model::history::Symptom;
 use model::history::{Property, Subject};
 use model::setup::Host;
 use reports::account::{Account, SECOND, Span, State};
-use scenarios::{Case, Command, Scenario, ScriptedEvent, Verdict, VmCommand};
+use scenarios::moments::is_cut;
+use scenarios::{Case, Command, Fault, Scenario, ScriptedEvent, Verdict, VmCommand};
 
 /// What has caused a violation.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -35,6 +36,8 @@ pub enum Culprit {
     Setting(Key),
     /// The storage was away for longer than anything may be down.
     Outage,
+    /// The storage answered with errors.
+    FailingPath,
 }
 
 /// A setting of a scenario file that can cause a violation.
@@ -52,6 +55,8 @@ pub enum Key {
     Lease,
     KillCommand,
     FencingPolicy,
+    /// The time after which that policy asks sanlock.
+    PolicyInterval,
     Resume,
     PowerManagement,
     /// Any other key of `[manager]`.
@@ -64,6 +69,8 @@ pub enum Key {
     GroupRepair,
     /// The mode in which hosts activate a volume.
     Mode,
+    /// Whether the file only counts them.
+    LesserViolations,
 }
 
 impl Cause {
@@ -107,6 +114,20 @@ pub(crate) fn of_long_outage(scenario: &Scenario, account: &Account, is_total: b
         );
         Cause::new(Culprit::Outage, text)
     })
+}
+
+/// Describes a path that returns errors as the cause of a failed write. `None`: the file can also have I/O that hangs.
+pub(crate) fn of_failing_path(scenario: &Scenario, account: &Account) -> Option<Cause> {
+    let Verdict::Violated(violation) = &account.verdict else { return None };
+    let scripted =
+        scenario.script.iter().filter(|event| is_cut(&event.command)).filter_map(|event| event.command.fault());
+    let random =
+        [Fault::CutOne, Fault::CutAll, Fault::PathFails].into_iter().filter(|it| scenario.faults.get(*it).is_some());
+    let cuts = scripted.chain(random).collect::<Vec<_>>();
+    let has_only_errors = !cuts.is_empty() && cuts.iter().all(|fault| *fault == Fault::PathFails);
+    let text = "The fault itself is the cause: the path returns errors, which neither multipath nor a mount queues.";
+    (violation.symptom == Symptom::ForbiddenFailedWrite && has_only_errors)
+        .then(|| Cause::new(Culprit::FailingPath, text.to_owned()))
 }
 
 /// Describes the lack of a manager as the cause of a downtime. `None`: the VM still ran, or an event was to bring it back.

@@ -1,92 +1,42 @@
-//! The changes that may prevent a violation, with the words for each. Nothing here says that a change helps: `trials`
+//! The changes that may prevent a violation, with the words for each. Nothing here says that a change helps: `search`
 //! tests that.
 
+mod change;
 mod guards;
 mod options;
 mod timeouts;
 mod waits;
 
+pub(crate) use change::{Change, Item};
+
 use crate::cause::{Cause, Culprit, Key};
 use crate::hosts::Setting;
 use model::action::HostReport;
-use model::harm::RunHarm;
 use model::history::Property;
 use reports::account::Account;
-use scenarios::acceptance::counts_lesser;
 use scenarios::cause::{Changed, is_about_availability};
-use scenarios::{Experiment, HostPlan, ProfileName, Scenario, Settings, Trace, profile_of_host};
+use scenarios::{Experiment, HostPlan, Product, ProfileName, Scenario, Trace};
 use tune::hazard::against;
 use tune::scripted::slowest;
+use tune::statement::product_of;
 
-/// A run's scenario with another setting.
-#[derive(Clone)]
-pub(crate) struct Change {
-    pub(crate) changed: Changed,
-    /// `None`: `--set` cannot make the change.
-    pub(crate) settings: Option<Settings>,
-    /// The change as a remedy, in a few words and in sentences.
-    pub(crate) title: &'static str,
-    pub(crate) text: String,
-    /// What is to blame if the change helps.
-    pub(crate) cause: Cause,
-    /// If it has several settings: each alone, with its own cause.
-    pub(crate) parts: Vec<(Changed, Cause)>,
-    /// See [`Setter::shown_by`].
-    pub(crate) sign: Option<Sign>,
-}
-
-type Sign = fn(&RunHarm) -> bool;
-
-impl Change {
-    /// Names what it changes. `None`: `--set` cannot make it.
-    pub(crate) fn name(&self) -> Option<String> {
-        let (key, _) = self.settings.as_ref()?.0.first()?;
-        Some(if self.cause.culprit == Culprit::Setting(Key::Manager) { "the manager's timers" } else { key }.to_owned())
-    }
-
-    /// Returns the change for a file that also has lesser violations, which no setting prevents. `None`: the file counts
-    /// them already, or they are no known bugs.
-    pub(crate) fn counting_lesser(&self, head: &Trace) -> Option<Change> {
-        (head.profile.is_sanlock() && !counts_lesser(&self.changed.scenario)).then_some(())?;
-        let counting = "lesser_violations=count".parse().ok()?;
-        let also =
-            "The gate also finds a lesser bug of sanlock, so set `lesser_violations = \"count\"` under [expect].";
-        Some(Change {
-            changed: Changed::to(self.changed.scenario.to_judge_with(&counting).ok()?, head),
-            settings: Some(self.settings.as_ref()?.and(&counting)),
-            text: format!("{} {also}", self.text),
-            ..self.clone()
-        })
-    }
-}
-
-/// A change that is worked out only when its turn comes.
 pub(crate) enum Proposal {
-    Set(Setter),
-    Made(Box<Change>),
-}
-
-pub(crate) struct Setter {
-    key: Key,
-    settings: String,
-    title: &'static str,
-    cause: String,
-    /// What to do, as a sentence.
-    order: String,
-    /// What that costs, and how to do it safely, in sentences.
-    cost: String,
-    sign: Option<Sign>,
+    /// What goes with this setting is worked out only when its turn comes.
+    Set(Item),
+    /// `--set` cannot make this change, so it is never joined with another.
+    Made(Box<(Changed, Item)>),
 }
 
 /// Values of one setting, each a small step further than the one before.
 pub(crate) type Ladder = Vec<Proposal>;
 
-/// Returns the changes that may keep `property`, the most likely cause first.
+/// Returns the changes that may keep `property`, the most likely cause first. Their prices count from the `original`
+/// scenario, because the run may have some changes already.
 ///
 /// Timeouts are tried only against downtime, kills, resets and a lack of progress. Another invariant must hold with any
 /// timeout, so a longer one would only hide its violation.
-pub(crate) fn of_settings(head: &Trace, account: &Account, property: Property) -> Vec<Ladder> {
-    let mut list = Proposals { head, scenario: &head.scenario, account, ladders: Vec::new() };
+pub(crate) fn of_settings(head: &Trace, account: &Account, property: Property, original: &Scenario) -> Vec<Ladder> {
+    let mut list = Proposals { head, scenario: &head.scenario, original, account, ladders: Vec::new() };
     if is_about_availability(property) {
         list.add_waits();
         list.add_default_timeouts();
@@ -118,50 +68,42 @@ pub(crate) fn of_settings(head: &Trace, account: &Account, property: Property) -
 }
 
 impl Proposal {
-    /// `None`: the scenario cannot have these settings, or they are unsafe.
-    pub(crate) fn change(&self, head: &Trace) -> Option<Change> {
-        let Setter { key, settings, title, cause, order, cost, sign } = match self {
-            Proposal::Set(setter) => setter,
-            Proposal::Made(change) => return Some((**change).clone()),
-        };
-        let applied = |settings: &Settings| Experiment::with(&head.scenario, head.profile, settings).ok();
-        let (mut settings, mut text) = (settings.parse::<Settings>().ok()?, order.clone());
-        let mut experiment = applied(&settings)?;
-        let (mut cause, mut parts) = (Cause::new(Culprit::Setting(*key), cause.clone()), Vec::new());
-        let sets_timeout = matches!(key, Key::IoTimeout | Key::Watchdog);
-        let frees_sooner = frees_leases_sooner(experiment.scenario(), &head.scenario);
-        if let Some(wait) = waits::Wait::fitting(experiment.scenario()).filter(|wait| {
-            // Only a lease makes a long wait harmful, and a lease that expires sooner makes it more so.
-            sets_timeout && (wait.is_finite || frees_sooner) || *key == Key::Lease && wait.was_longer
-        }) {
-            let (of_wait, alone) =
-                (wait.settings.parse().ok()?, |it: &Experiment<'_>| Changed::to(it.scenario().clone(), head));
-            let wait_cause = Cause::new(Culprit::Setting(Key::FailsAfter), format!("{}.", wait.before));
-            parts = vec![(alone(&experiment), cause.clone()), (alone(&applied(&of_wait)?), wait_cause.clone())];
-            cause.text += &format!(" {}", wait_cause.text);
-            settings = settings.and(&of_wait);
-            experiment = applied(&settings)?;
-            text += &format!(" Also set {}.", wait.words);
-        }
-        let scenario = experiment.scenario();
-        let timeouts = slowest(scenario);
-        if (sets_timeout || *key == Key::Lease)
-            && scenario.hosts.iter().any(|host| profile_of_host(host, head.profile) == ProfileName::Sanlock51)
-            && (scenario.lvm.is_empty() || 3.0 * timeouts.io_timeout >= timeouts.watchdog)
+    /// Returns its setting, and those that must follow it. `None`: `--set` cannot give them to the scenario, or they are
+    /// unsafe.
+    pub(crate) fn change(&self, scenario: &Scenario, profile: ProfileName) -> Option<Change> {
+        let Proposal::Set(item) = self else { return None };
+        let applied = |change: &Change| Experiment::with(scenario, profile, &change.settings()).ok();
+        let mut change = Change(vec![item.clone()]);
+        let mut experiment = applied(&change)?;
+        if let Some(watchdog) =
+            timeouts::watchdog_for(experiment.scenario(), profile).filter(|_| item.key == Key::IoTimeout)
         {
-            text += " With sanlock 5.1.1, use no lease on a host that has just joined until `sanlock client host_status` \
-                     lists it on all hosts.";
+            change.0.push(watchdog);
+            experiment = applied(&change)?;
         }
-        against(scenario, &head.scenario, head.profile, &settings).is_empty().then(|| Change {
-            changed: Changed::to(scenario.clone(), head),
-            settings: Some(settings),
-            title,
-            text: format!("{text} {cost}").trim_end().to_owned(),
-            cause,
-            parts,
-            sign: *sign,
-        })
+        let changed = experiment.scenario();
+        let (sets_timeout, frees_sooner) = (item.sets_timeout(), frees_leases_sooner(changed, scenario));
+        let wait = waits::Wait::fitting(changed, &|_| true).filter(|wait| {
+            // Only a lease makes a long wait harmful, and a lease that expires sooner makes it more so.
+            sets_timeout && (wait.is_finite || frees_sooner) && (wait.was_longer || wait.was_shorter)
+                || item.key == Key::Lease && wait.was_longer
+        });
+        change.0.extend(wait.map(|wait| {
+            let cause = Cause::new(Culprit::Setting(Key::FailsAfter), format!("{}.", wait.before));
+            Item { cause: Some(cause), ..Item::following(Key::FailsAfter, wait.settings, wait.order) }
+        }));
+        let spares_dead_hosts = item.key == Key::IoTimeout && !frees_sooner || item.key == Key::FencingPolicy;
+        change.0.extend(options::policy_interval_for(changed).filter(|_| spares_dead_hosts));
+        if change.0.len() > 1 {
+            experiment = applied(&change)?;
+        }
+        against(experiment.scenario(), scenario, profile, &change.settings()).is_empty().then_some(change)
     }
+}
+
+/// Whether oVirt manages the VMs. With plain libvirt, the simulated manager represents the operator who restarts them.
+fn has_ovirt(scenario: &Scenario) -> bool {
+    !scenario.vms.is_empty() && matches!(product_of(scenario), Some(Product::Ovirt | Product::OvirtHosted))
 }
 
 pub(crate) fn frees_leases_sooner(changed: &Scenario, original: &Scenario) -> bool {
@@ -172,39 +114,17 @@ pub(crate) fn frees_leases_sooner(changed: &Scenario, original: &Scenario) -> bo
 struct Proposals<'a> {
     head: &'a Trace,
     scenario: &'a Scenario,
+    original: &'a Scenario,
     account: &'a Account,
     ladders: Vec<Ladder>,
 }
 
-impl Setter {
-    fn new(key: Key, settings: String, cause: impl Into<String>, order: impl Into<String>) -> Setter {
-        Setter {
-            key,
-            settings,
-            title: "Change a setting",
-            cause: cause.into(),
-            order: order.into(),
-            cost: String::new(),
-            sign: None,
-        }
-    }
-
-    /// For a cause that is calculated from the run. It needs no other seeds if the run's harm has this `sign` of it.
-    fn shown_by(self, sign: Sign) -> Setter {
-        Setter { sign: Some(sign), ..self }
-    }
-
-    fn costs(self, cost: impl Into<String>) -> Setter {
-        Setter { cost: cost.into(), ..self }
-    }
-}
-
 impl Proposals<'_> {
-    fn add(&mut self, setter: Setter) {
-        self.add_ladder([setter]);
+    fn add(&mut self, item: Item) {
+        self.add_ladder([item]);
     }
 
-    fn add_ladder(&mut self, steps: impl IntoIterator<Item = Setter>) {
+    fn add_ladder(&mut self, steps: impl IntoIterator<Item = Item>) {
         let ladder = steps.into_iter().map(Proposal::Set).collect::<Vec<_>>();
         self.ladders.extend((!ladder.is_empty()).then_some(ladder));
     }

@@ -5,11 +5,14 @@
 
 mod cause;
 mod changes;
+#[doc(hidden)]
+pub mod cluster;
 mod controls;
 mod flaws;
 #[doc(hidden)]
 pub mod hosts;
 mod measures;
+mod search;
 mod trials;
 mod words;
 
@@ -24,7 +27,7 @@ use measures::Measure;
 use reports::account::{Account, Advice, LeaseWait, advice, advice_for_lvm, rule};
 use scenarios::cause::{Effort, FlawSearch, RUNS, Series, is_about_availability};
 use scenarios::{Case, ProfileName, Run, Scenario, Settings, Trace, Verdict};
-use trials::Confirmed;
+use trials::{Confirmed, Scope};
 
 /// The evidence for a remedy: the counts of one set of seeds, run without and with the change.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -149,6 +152,10 @@ impl Remedies {
         effort: Effort<'_>,
         is_for_page: bool,
     ) -> Remedies {
+        Remedies::within(Scope::All(file), run, account, effort, is_for_page)
+    }
+
+    fn within(scope: Scope<'_>, run: &dyn Run, account: &Account, effort: Effort<'_>, is_for_page: bool) -> Remedies {
         let Verdict::Violated(violation) = &account.verdict else { return Remedies::default() };
         if account.has_two_sharers() {
             return Remedies { cause: Some(crate::cause::of_shared_mode()), ..Remedies::default() };
@@ -160,7 +167,7 @@ impl Remedies {
         search.counted_seeds = if is_for_page { RUNS } else { 0 };
         let mut tried = Vec::new();
         let mut of_setting = |search: &mut FlawSearch<'_>| {
-            trials::find((head, account, violation), file, search, effort).map_err(|keys| tried = keys).ok()
+            trials::find((head, account, violation), scope, search, effort).map_err(|keys| tried = keys).ok()
         };
         let of_flaws =
             |search: &mut FlawSearch<'_>| flaws::remedies(&search.blame(), head, account, &rule(violation.property));
@@ -179,6 +186,7 @@ impl Remedies {
         };
         let of_outage = || {
             let cause = cause::of_long_outage(&head.scenario, account, false).filter(|_| account.lease_wait.is_none());
+            let cause = cause.or_else(|| cause::of_failing_path(&head.scenario, account));
             Remedies { cause: cause.or_else(|| cause::of_no_manager(&head.scenario, account)), ..Remedies::default() }
         };
         Remedies {

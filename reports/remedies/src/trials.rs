@@ -1,25 +1,29 @@
-//! Tests the changes of settings: each on the failed run, and one that cures it in the gate's runs and against a
-//! control.
+//! Finds the settings that cure one failed run and pass the gate of its file, and tests against a control whether they
+//! are the cause.
 
-use crate::changes::{self, Change, Ladder};
+use crate::changes::{self, Change, Ladder, Proposal};
 use crate::controls::Controls;
+use crate::search::{self, Partial, Passed, Probe, Runs, Search, Stage, is_cure};
 use crate::{Cause, Proof, Remedies, Remedy, UsersFile};
 use lease_core::printable::quoted;
 use model::history::{Property, Symptom, Violation};
 use reports::account::{Account, rule};
-use scenarios::acceptance::is_lesser;
-use scenarios::cause::{Allowance, Changed, Effort, FlawSearch, is_about_availability};
-use scenarios::{Case, Experiment, Judgement, RunId, RunReport, RunRequest, Runner, Settings, Trace, Verdict};
+use scenarios::cause::{Changed, Effort, FlawSearch, RUNS, is_about_availability};
+use scenarios::{Case, Experiment, Judgement, RunReport, RunRequest, Runner, Settings, Trace, Verdict};
 
 /// The seeds whose gate runs sort the changes out. With the moved faults and the hard cases, that is up to 36 runs.
 const SEEDS: u64 = 8;
 /// If runs have more actions than this, a change gets only some plain seeds, and names no gate.
 const ACTIONS_MAX: u64 = 30_000;
+/// The actions of the search with the usual effort, apart from the gate that passes.
+const SEARCH_ACTIONS: u64 = 700_000;
 /// The gate that advice names has about so many actions, and at most the seeds of the deep gate.
 const GATE_ACTIONS: u64 = 700_000;
 const GATE_SEEDS_MAX: u64 = 200;
 /// So many changes get that gate. Any later one names the gate of [`SEEDS`].
 const GATES_MAX: u32 = 3;
+/// See [`Search::run`].
+const DETOURS_MAX: u32 = 3;
 /// So many changes that the gate's runs refute may still prove to be the cause.
 const PARTIAL_MAX: usize = 3;
 
@@ -37,285 +41,212 @@ pub(crate) struct Confirmed {
     pub(crate) may_be_chance: bool,
 }
 
+/// Which changes may be tried.
+#[derive(Clone, Copy)]
+pub(crate) enum Scope<'a> {
+    /// All, with the file of the run if a command can name it.
+    All(Option<UsersFile<'a>>),
+    /// Only those that `--set` cannot make, because a search for the whole cluster has tried the others.
+    WithoutSettings,
+}
+
 /// A change with which the failed run passes.
 struct Cure {
     change: Change,
-    /// The actions of that run.
-    actions: u64,
-    /// The seeds of the gate, and its runs.
-    seeds: u64,
-    judgement: Judgement,
+    changed: Changed,
+    /// The gate's runs, or what went wrong in them.
+    result: Result<Judgement, String>,
+    command: Option<String>,
 }
 
 /// Finds a change with which the gate's runs pass, or else one that removes most of these violations. Fails with the
 /// settings with which the run has failed, too.
 pub(crate) fn find(
     (head, account, violation): (&Trace, &Account, &Violation),
-    file: Option<UsersFile<'_>>,
+    scope: Scope<'_>,
     search: &mut FlawSearch<'_>,
     effort: Effort<'_>,
 ) -> Result<Remedies, Vec<String>> {
-    let ladders = changes::of_settings(head, account, violation.property);
+    let ladders = changes::of_settings(head, account, violation.property, &head.scenario);
     ladders.first().ok_or(Vec::new())?;
     if head.scenario.check.is_some() {
         return in_world(&ladders, head, violation, search).ok_or_else(Vec::new);
     }
     let unchanged = Changed::by_fixing(&[], head);
-    let original = effort.allowance().report(&unchanged.case(head)).ok_or(Vec::new())?;
-    let mut trials = Trials {
-        head,
-        violation,
-        file,
-        original,
-        allowance: effort.allowance(),
-        gates: 0,
-        failed: Vec::new(),
-        partial: Vec::new(),
-        tried: Vec::new(),
-        kills: None,
+    let original = &effort.allowance().report(&unchanged.case(head)).ok_or(Vec::new())?;
+    let mutant = head.mutant;
+    let (mut runner, prepare) = (Runner::new(1), |case: &mut Case<'_>| case.mutate(mutant));
+    runner.prepare = &prepare;
+    let trials = Trials { head, account, violation, original, runner, effort };
+    let (mut cures, tried) = match scope {
+        Scope::All(file) => trials.of_settings(file).unwrap_or_default(),
+        Scope::WithoutSettings => Default::default(),
     };
-    let mut controls = Controls::new(head, violation, &trials.original, effort);
-    let of_one_run = Proof::of_one_run(rule(violation.property).short, head);
-    if let Some(cure) = ladders.iter().find_map(|ladder| trials.climb(ladder)) {
-        let proof = controls.proof(&cure.change.changed, search);
-        let is_cause = proof.is_some() || cure.change.sign.is_some_and(|shows| shows(&trials.original.harm));
+    if cures.first().is_none_or(|cure| cure.result.is_err()) {
+        cures.extend(ladders.iter().flatten().filter_map(|proposal| trials.of_made(proposal)));
+    }
+    let mut controls = Controls::new(head, violation, original, effort);
+    if let Some(index) = cures.iter().position(|cure| cure.result.is_ok()) {
+        let cure = cures.swap_remove(index);
+        let proof = controls.proof(&cure.changed, search);
+        let is_cause =
+            proof.is_some() || cure.change.0.iter().filter_map(|item| item.sign).any(|shows| shows(&original.harm));
         let control = Experiment::of(&unchanged.scenario, unchanged.profile);
-        let may_be_chance = !is_cause && trials.judge(&control, SEEDS, cure.actions).failure.is_none();
-        return Ok(trials.remedies(cure, proof.unwrap_or(of_one_run), is_cause, may_be_chance));
+        let may_be_chance = !is_cause && trials.judge(&control, SEEDS, original.outcome.actions).failure.is_none();
+        let proof = proof.unwrap_or_else(|| Proof::of_one_run(rule(violation.property).short, head));
+        return Ok(trials.remedies(cure, proof, is_cause, may_be_chance));
     }
-    let mut partial = std::mem::take(&mut trials.partial).into_iter().take(PARTIAL_MAX);
-    match partial.find_map(|cure| Some((controls.proof(&cure.change.changed, search)?, cure))) {
-        Some((proof, cure)) => Ok(trials.remedies(cure, proof, true, false)),
-        None => Err(trials.tried.into_iter().filter(|(_, has_cured)| !has_cured).map(|(key, _)| key).collect()),
-    }
+    let proved =
+        cures.into_iter().take(PARTIAL_MAX).find_map(|cure| Some((controls.proof(&cure.changed, search)?, cure)));
+    proved.map(|(proof, cure)| trials.remedies(cure, proof, true, false)).ok_or(tried)
 }
 
 /// Finds a change that removes a counterexample. A world has no seeds, and no gate.
 fn in_world(ladders: &[Ladder], head: &Trace, violation: &Violation, search: &FlawSearch<'_>) -> Option<Remedies> {
-    let mut changes = ladders.iter().flatten().filter_map(|step| step.change(head));
-    let Change { title, text, cause, .. } = changes.find(|it| search.is_removed_by(&it.changed))?;
-    let remedy = Remedy::tested(title, text, Proof::of_one_run(rule(violation.property).short, head));
-    Some(Remedies { cause: Some(cause), helpful: vec![remedy], ..Remedies::default() })
+    let mut changes = ladders.iter().flatten().filter_map(|proposal| match proposal {
+        Proposal::Made(made) => Some((Change(vec![made.1.clone()]), made.0.clone())),
+        Proposal::Set(_) => {
+            let change = proposal.change(&head.scenario, head.profile)?;
+            search::changed(head, &change).map(|changed| (change, changed))
+        }
+    });
+    let (change, changed) = changes.find(|(_, changed)| search.is_removed_by(changed))?;
+    let text = change.text(&head.scenario, &changed.scenario, head.profile);
+    let remedy = Remedy::tested(change.0[0].title, text, Proof::of_one_run(rule(violation.property).short, head));
+    Some(Remedies { cause: change.cause(), helpful: vec![remedy], ..Remedies::default() })
 }
 
 struct Trials<'a> {
     head: &'a Trace,
+    account: &'a Account,
     violation: &'a Violation,
-    file: Option<UsersFile<'a>>,
-    original: RunReport,
-    /// For all trials together, apart from the gates that advice may name.
-    allowance: Allowance<'a>,
-    /// How many of those gates were run.
-    gates: u32,
-    /// The gate's runs that have refuted a change. They are likely to refute the next one, too.
-    failed: Vec<RunId>,
-    /// The changes that cure the run, but not the gate.
-    partial: Vec<Cure>,
-    /// Each key, and whether the run has passed with any of its values.
-    tried: Vec<(String, bool)>,
-    /// The kills and resets of [`SEEDS`] runs without a change, once they are counted.
-    kills: Option<usize>,
+    original: &'a RunReport,
+    runner: Runner<'a>,
+    effort: Effort<'a>,
 }
 
 impl Trials<'_> {
-    /// Returns the first step that passes the gate's runs. Few runs miss a rare failure, so the next step replaces it if
-    /// that passes, too.
-    fn climb(&mut self, ladder: &Ladder) -> Option<Cure> {
-        let head = self.head;
-        if ladder.len() > 1 && self.is_hopeless(&ladder.iter().rev().find_map(|step| step.change(head))?) {
-            return None;
-        }
-        let mut steps = ladder.iter().filter_map(|step| step.change(head));
-        while self.allowance.spend(0) {
-            let Some(first) = self.test(steps.next()?) else { continue };
-            let cure = steps.next().and_then(|further| self.test(further)).unwrap_or(first);
-            if let cure @ Some(_) = self.confirm(cure) {
-                return cure;
+    /// Returns the change that has passed, or else those that may still be the cause. Also returns the settings that have
+    /// never cured the run.
+    fn of_settings(&self, file: Option<UsersFile<'_>>) -> Option<(Vec<Cure>, Vec<String>)> {
+        let (head, property) = (self.head, self.violation.property);
+        let mut given = file.map(|file| file.given.clone()).unwrap_or_default();
+        given.0.retain(|(key, _)| key != scenarios::moments::DELAY_KEY);
+        let mut runs = Runs::new(given, Some((head, self.account, self.original)), self.runner);
+        runs.add(file.map_or(&head.scenario, |file| file.scenario), head.profile, Some(Probe::Recorded))?;
+        runs.stop_unless(self.effort);
+
+        let (mut gates, mut runs_per_seed) = (0, 1.0);
+        let mut gate = |experiment: &Experiment<'_>, stage, actions: u64| {
+            let few = (SEEDS * 8_000 / actions.max(1)).clamp(1, SEEDS);
+            if stage == Stage::FewSeeds {
+                let judgement = self.judge(experiment, few, actions);
+                runs_per_seed = judgement.runs.max(1) as f64 / few as f64;
+                return Some((judgement, few));
             }
-        }
-        None
-    }
-
-    /// Gives a cure the seeds of the gate that it will name.
-    fn confirm(&mut self, cure: Cure) -> Option<Cure> {
-        let seeds =
-            (GATE_ACTIONS * cure.seeds / (cure.judgement.runs * cure.actions).max(1)).min(GATE_SEEDS_MAX) / 10 * 10;
-        if self.gates == GATES_MAX || seeds <= cure.seeds || self.experiment_of_file(&cure.change).is_none() {
-            return Some(cure);
-        }
-        self.gates += 1;
-        self.gate(cure.change, cure.actions, seeds)
-    }
-
-    /// Whether the last step of a ladder leaves the violation as it is.
-    fn is_hopeless(&mut self, last: &Change) -> bool {
-        let verdict = self.run(last).map(|report| report.outcome.verdict);
-        verdict.is_none_or(|verdict| matches!(verdict, Verdict::Violated(it) if it.symptom == self.violation.symptom))
-    }
-
-    /// Makes the failed run with a change. `None`: the allowance is spent.
-    fn run(&mut self, change: &Change) -> Option<RunReport> {
-        let report = self.allowance.report(&change.changed.case(self.head))?;
-        if let Some(key) = change.name() {
-            let has_cured = report.outcome.verdict.holds();
-            match self.tried.iter_mut().find(|(known, _)| *known == key) {
-                Some((_, has_ever)) => *has_ever |= has_cured,
-                None => self.tried.push((key, has_cured)),
+            let seeds = ((GATE_ACTIONS as f64 / runs_per_seed) as u64 / actions.max(1)).min(GATE_SEEDS_MAX) / 10 * 10;
+            (gates < GATES_MAX && seeds > few && file.is_some()).then_some(())?;
+            gates += 1;
+            Some((self.judge(experiment, seeds, actions), seeds))
+        };
+        let mut search = Search::new(runs, &mut gate, Some(property));
+        let cures = match search.run(SEARCH_ACTIONS * self.effort.runs() / RUNS, DETOURS_MAX) {
+            Ok(Passed { change, mut runs }) => {
+                let (judgement, seeds) = runs.pop().flatten().filter(|_| !change.0.is_empty())?;
+                let command = file.and_then(|file| self.command(file, &search.runs, &change, seeds));
+                vec![Cure { changed: search::changed(head, &change)?, change, result: Ok(judgement), command }]
             }
-        }
-        Some(report)
+            Err(_) => search.partial.iter().filter_map(|partial| self.of_partial(partial)).take(PARTIAL_MAX).collect(),
+        };
+        let tried = search.notes.pop()?.tried.into_iter().filter(|(_, has_cured)| !has_cured);
+        Some((cures, tried.map(|(key, _)| key).collect()))
     }
 
-    fn test(&mut self, change: Change) -> Option<Cure> {
-        let report = self.run(&change)?;
-        is_cure(&report, &self.original).then_some(())?;
-        let (experiment, actions) = (self.experiment(&change), report.outcome.actions);
-        for run in self.failed.clone().into_iter().rev() {
-            if !self.allowance.spend(actions) || self.with_runner(|runner| experiment.fails(run, runner)) {
-                return None;
-            }
-        }
-        if changes::frees_leases_sooner(&change.changed.scenario, &self.head.scenario)
-            && self.adds_kills(&change.changed)?
-        {
-            return None;
-        }
-        let (is_open, known) =
-            (!report.on_its_way.is_empty() && change.changed.scenario.limits_harm(), self.partial.len());
-        let cure = self.gate(change, actions, (SEEDS * 8_000 / actions.max(1)).clamp(1, SEEDS));
-        // Unless the gate passes, a run that may have ended before its harm is no sign of a cause.
-        if is_open {
-            self.partial.truncate(known);
-        }
-        cure
-    }
-
-    /// Makes the gate's runs for so many seeds. Only those of up to [`SEEDS`] are charged to the allowance.
-    fn gate(&mut self, change: Change, actions: u64, seeds: u64) -> Option<Cure> {
-        let judgement = self.judge(&self.experiment(&change), seeds, actions);
-        self.allowance.spend(if seeds <= SEEDS { judgement.runs * actions } else { 0 });
-        let cure = Cure { change, actions, seeds, judgement };
-        if cure.judgement.ruling().is_green() {
-            return Some(cure);
-        }
-        let failure = cure.judgement.failure.as_ref();
-        let property = failure.and_then(|failure| failure.property);
-        if property.is_some_and(|it| is_lesser(it) && it != self.violation.property)
-            && let Some(counting) = cure.change.counting_lesser(self.head)
-        {
-            return self.gate(counting, actions, seeds);
-        }
+    /// `None`: the change says nothing about the cause, or may do more harm.
+    fn of_partial(&self, Partial { change, failure, is_new }: &Partial) -> Option<Cure> {
         // Another invariant may fail with any setting, and must then not hide the cause of this violation.
-        self.failed.extend(failure.filter(|_| property == Some(self.violation.property)).map(|failure| failure.run));
-        let adds_harm = failure.and_then(|failure| failure.symptom).is_some_and(|symptom| {
+        (!failure.what.is_empty() && (*is_new || failure.property != Some(self.violation.property))).then_some(())?;
+        let changed = search::changed(self.head, change)?;
+        let cure = Cure { change: change.clone(), changed, result: Err(failure.what.clone()), command: None };
+        self.may_be_cause(&cure.changed, failure.property, failure.symptom).then_some(cure)
+    }
+
+    /// Whether a change is worth naming although the gate fails with it, with this violation.
+    fn may_be_cause(&self, changed: &Changed, property: Option<Property>, symptom: Option<Symptom>) -> bool {
+        let adds_harm = symptom.is_some_and(|symptom| {
             matches!(symptom, Symptom::ForbiddenKill | Symptom::ForbiddenReset)
                 && ![symptom, Symptom::ForbiddenReset].contains(&self.violation.symptom)
         });
         let may_be_worse = is_about_availability(self.violation.property)
             && (adds_harm || property.is_some_and(|it| it.rule().is_split_brain));
-        self.partial.extend((!may_be_worse).then_some(cure));
-        None
+        // A run that may have ended before its harm is no sign of a cause.
+        let is_open =
+            || changed.scenario.limits_harm() && !RunRequest::of(&changed.case(self.head)).run().on_its_way.is_empty();
+        !may_be_worse && !is_open()
     }
 
-    /// The gate does not tell this, because a kill passes it unless the file forbids that. `None`: interrupted.
-    fn adds_kills(&mut self, changed: &Changed) -> Option<bool> {
-        self.kills = self.kills.or_else(|| self.count_kills(&Changed::by_fixing(&[], self.head), usize::MAX));
-        let unchanged = self.kills?;
-        Some(self.count_kills(changed, unchanged)? > unchanged)
-    }
-
-    /// Counts the kills and resets in runs that continue past any harm, until there are more than `limit`.
-    ///
-    /// Whether an outage kills depends on the renewal phase, so even a long scenario needs all seeds. They are not
-    /// charged to the allowance, which already bounds the number of changes.
-    fn count_kills(&mut self, changed: &Changed, limit: usize) -> Option<usize> {
-        let mut kills = 0;
-        for seed in 0..SEEDS {
-            let mut case = changed.case_of_seed(seed, self.head);
-            case.wanted = Some(Property::Exclusion);
-            let report = RunRequest::of(&case).go_on(|_| self.allowance.spend(0)).run();
-            if report.outcome.stopped {
-                return None;
+    /// Tests a change that `--set` cannot make.
+    fn of_made(&self, proposal: &Proposal) -> Option<Cure> {
+        let Proposal::Made(made) = proposal else { return None };
+        let (changed, item) = (**made).clone();
+        let report =
+            self.effort.allowance().report(&changed.case(self.head)).filter(|it| is_cure(it, self.original))?;
+        let (experiment, actions) = (Experiment::of(&changed.scenario, changed.profile), report.outcome.actions);
+        let judgement = self.judge(&experiment, (SEEDS * 8_000 / actions.max(1)).clamp(1, SEEDS), actions);
+        let result = match judgement.failure.clone() {
+            None if judgement.ruling().is_green() => Ok(judgement),
+            None => self.may_be_cause(&changed, None, None).then(|| Err(judgement.gaps.first().unwrap_or_default()))?,
+            Some(failure) => {
+                self.may_be_cause(&changed, failure.property, failure.symptom).then_some(Err(failure.what))?
             }
-            kills += report.harm.kills.len() + report.harm.resets.len();
-            if kills > limit {
-                break;
-            }
-        }
-        Some(kills)
+        };
+        Some(Cure { change: Change(vec![item]), changed, result, command: None })
     }
 
     /// `actions`: about those of one run.
     fn judge(&self, experiment: &Experiment<'_>, seeds: u64, actions: u64) -> Judgement {
-        self.with_runner(|runner| match actions {
-            ..=ACTIONS_MAX => experiment.judge(0..seeds, runner),
-            _ => experiment.count_failures(0..(SEEDS * ACTIONS_MAX / actions).max(1), runner),
-        })
+        match actions {
+            ..=ACTIONS_MAX => experiment.judge(0..seeds, self.runner),
+            _ => experiment.count_failures(0..(SEEDS * ACTIONS_MAX / actions).max(1), self.runner),
+        }
     }
 
-    fn experiment(&self, change: &Change) -> Experiment<'static> {
-        let Changed { scenario, profile, .. } = &change.changed;
-        self.experiment_of_file(change).map_or_else(|| Experiment::owning(scenario.clone(), *profile), |(it, _)| it)
-    }
-
-    /// Returns what `gate --set` makes of the user's file with a change, and the value of that option.
-    fn experiment_of_file(&self, change: &Change) -> Option<(Experiment<'static>, Settings)> {
-        let mut all = self.file?.given.and(change.settings.as_ref()?);
-        all.0.retain(|(key, _)| key != scenarios::moments::DELAY_KEY);
-        Some((Experiment::with(self.file?.scenario, self.head.profile, &all).ok()?, all))
-    }
-
-    /// Returns the command that makes the runs of a cure. `None`: there is none, or it would not pass.
-    fn command(&self, cure: &Cure) -> Option<String> {
-        let (experiment, settings) = self.experiment_of_file(&cure.change)?;
+    /// Returns the command that makes the runs which a change has passed. `None`: there is none, or it would not pass.
+    fn command(&self, file: UsersFile<'_>, runs: &Runs<'_>, change: &Change, seeds: u64) -> Option<String> {
+        let (experiment, profile) = (runs.experiment(change, 0)?, self.head.profile);
         // The gate demands the violations that the file lists, and the change has just removed this one.
-        let is_listed = experiment.scenario().expected(self.head.profile).names(self.violation.property.id());
-        (cure.judgement.ruling().is_green() && cure.actions <= ACTIONS_MAX && !is_listed).then_some(())?;
-        (!self.with_runner(|runner| experiment.lacks_expected(runner))).then_some(())?;
-        let (file, settings, profile) = (self.file?.word, quoted(&settings.to_string()).to_string(), self.head.profile);
-        Some(format!("leaselab gate {file} --set {settings} --profile {profile} --seeds {}", cure.seeds))
+        let is_listed = experiment.scenario().expected(profile).names(self.violation.property.id());
+        (runs.actions(0) <= ACTIONS_MAX && !is_listed && !experiment.lacks_expected(self.runner)).then_some(())?;
+        let settings = quoted(&runs.settings(change).to_string());
+        Some(format!("leaselab gate {} --set {settings} --profile {profile} --seeds {seeds}", file.word))
     }
 
     /// Of a change in several parts, blames the first that alone removes the violation of the run, or else all.
-    fn cause(&self, change: &Change) -> Cause {
-        let removes = |(changed, _): &&(Changed, Cause)| {
-            let verdict = RunRequest::of(&changed.case(self.head)).verdict();
-            !matches!(verdict, Some(Verdict::Violated(it)) if it.symptom == self.violation.symptom)
+    fn cause(&self, change: &Change) -> Option<Cause> {
+        let removes = |part: &Change| {
+            let verdict = search::changed(self.head, part).map(|it| RunRequest::of(&it.case(self.head)).verdict());
+            verdict.is_some_and(|it| !matches!(it, Some(Verdict::Violated(it)) if it.symptom == self.violation.symptom))
         };
-        change.parts.iter().find(removes).map_or_else(|| change.cause.clone(), |(_, cause)| cause.clone())
+        let blamed = change.0.iter().filter(|item| item.cause.is_some());
+        let parts = blamed.map(|item| Change(vec![item.clone()])).collect::<Vec<_>>();
+        parts.iter().filter(|_| parts.len() > 1).find(|part| removes(part)).unwrap_or(change).cause()
     }
 
     fn remedies(&self, cure: Cure, proof: Proof, is_cause: bool, may_be_chance: bool) -> Remedies {
-        let (command, cause) = (self.command(&cure), is_cause.then(|| self.cause(&cure.change)));
-        let Cure { change: Change { title, mut text, settings, .. }, judgement, .. } = cure;
-        let Judgement { runs, lost_leases, .. } = judgement;
+        let Cure { change, changed, result, command } = cure;
+        let mut text = change.text(&self.head.scenario, &changed.scenario, self.head.profile);
+        let (runs, lost_leases) = result.as_ref().map_or((0, 0), |it| (it.runs, it.lost_leases));
         if lost_leases > 0 && self.original.harm.has_lost_leases && is_about_availability(self.violation.property) {
-            let has_volumes = self.head.scenario.lvm.groups.iter().any(|group| group.kill_command.is_none());
+            let has_volumes = changed.scenario.lvm.groups.iter().any(|group| group.kill_command.is_none());
             let volumes = if has_volumes { " Without a kill command, its volumes then stay active." } else { "" };
             text += &format!(" A host still loses its leases, in {lost_leases} of {runs} runs.{volumes}");
         }
-        let failure = judgement.failure.map(|failure| failure.what).or_else(|| judgement.gaps.first());
+        let settings = Some(change.settings()).filter(|settings| !settings.0.is_empty());
         Remedies {
-            cause,
-            helpful: vec![Remedy::tested(title, text, proof)],
-            confirmed: Some(Confirmed { settings, runs, failure, command, may_be_chance }),
+            cause: is_cause.then(|| self.cause(&change)).flatten(),
+            helpful: vec![Remedy::tested(change.0[0].title, text, proof)],
+            confirmed: Some(Confirmed { settings, runs, failure: result.err(), command, may_be_chance }),
             ..Remedies::default()
         }
     }
-
-    fn with_runner<T>(&self, work: impl FnOnce(Runner<'_>) -> T) -> T {
-        let mutant = self.head.mutant;
-        let (mut runner, prepare) = (Runner::new(1), |case: &mut Case<'_>| case.mutate(mutant));
-        runner.prepare = &prepare;
-        work(runner)
-    }
-}
-
-/// Whether a run with another setting keeps the rule that the `original` broke, and not just because it has missed the
-/// fault, or has a split brain instead. The gate's runs then show whether it has ended too early.
-fn is_cure(report: &RunReport, original: &RunReport) -> bool {
-    let is_tested = report.unused.len() <= original.unused.len() && (report.has_hit_holder || !original.has_hit_holder);
-    let rank = |report: &RunReport| report.worst_violation().map_or(u8::MAX, |property| property.rule().rank);
-    let is_worse = rank(report) < rank(original) && rank(report) <= Property::Volume.rule().rank;
-    report.outcome.verdict.holds() && is_tested && !is_worse
 }

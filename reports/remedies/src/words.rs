@@ -4,7 +4,7 @@ use super::{Confirmed, Culprit, Proof, Remedies, Remedy};
 use explain::weak_points::{Behaviour, WeakPoint};
 use lease_core::printable::shown;
 use reports::account::Account;
-use scenarios::{Scenario, Verdict};
+use scenarios::{Scenario, Trace, Verdict};
 use tune::words::listed;
 
 /// The title of the paragraph about the cause.
@@ -76,6 +76,11 @@ impl Remedies {
         if self.cause.as_ref().is_some_and(|cause| cause.culprit == Culprit::Outage) {
             return Some("Shorten such outages, or raise max_downtime under [expect].".to_owned());
         }
+        if self.cause.as_ref().is_some_and(|cause| cause.culprit == Culprit::FailingPath) {
+            let text = "No setting of a host hides such errors. If your storage only stops answering, write do = \"cut\". \
+                        Otherwise remove \"failed-write\" from `never` under [expect].";
+            return Some(text.to_owned());
+        }
         if self.fix.is_some() {
             let needs = self.weak_points.first().map_or(String::new(), |it| format!("; {} needs a fix", it.program()));
             let mut text = format!("leaselab knows no setting that prevents this{needs}.");
@@ -99,6 +104,23 @@ impl Remedies {
             "Guard against the failures that the steps show."
         };
         Some(format!("{tried} {next}"))
+    }
+
+    /// Returns all that an operator can do, as one paragraph. `None`: nothing is known.
+    pub(crate) fn for_operator(&self, head: &Trace, account: &Account, with_last_resort: bool) -> Option<String> {
+        let own = self.helpful.iter().filter(|remedy| !self.is_for_developers(remedy));
+        let mut texts = own
+            .map(|it| format!("{} {}", it.text, self.gate_of(it).unwrap_or_else(|| self.evidence(it))))
+            .collect::<Vec<_>>();
+        // Timeouts for one file alone could lead back to the failure of another.
+        let general = crate::general_advice(head, account, self)
+            .into_iter()
+            .find(|it| !it.is_for_afterwards && !it.is_about_timeouts);
+        match general.filter(|_| texts.is_empty()) {
+            Some(advice) => texts.push(format!("{}. {} {NOT_TESTED}", advice.title, advice.text)),
+            None => texts.extend(self.last_resort(account).filter(|_| with_last_resort)),
+        }
+        (!texts.is_empty()).then(|| texts.join(" "))
     }
 
     /// Returns the weak points that are blamed.

@@ -4,7 +4,7 @@ use super::facts::Kind;
 use super::{Account, Advice, Names, SECOND, State, lvm};
 use model::history::Property;
 use scenarios::timeouts::io_timeouts;
-use scenarios::{Case, Command, ProfileName, Scenario, StorageKind, Verdict};
+use scenarios::{Case, ProfileName, Scenario, StorageKind, Verdict};
 use tune::advice::surviving_io_timeout;
 
 /// An outage this long is no failover of a storage, and nothing for which one would choose timeouts.
@@ -73,7 +73,7 @@ fn against_outage(case: &Case<'_>, account: &Account) -> Option<Advice> {
         what_happened,
         tune_command(scenario, seconds),
     );
-    Some(Advice::new("Choose timeouts for such an outage", text, None))
+    Some(Advice { is_about_timeouts: true, ..Advice::new("Choose timeouts for such an outage", text, None) })
 }
 
 /// Whether the scenario already has settings such as `tune` recommends for an outage of so many microseconds.
@@ -103,12 +103,10 @@ pub fn tune_command(scenario: &Scenario, seen: u64) -> String {
     };
     // For a stated cluster, `tune` adds the time to reconnect itself.
     let reconnect = longest_reconnect(scenario).div_ceil(SECOND);
-    let cuts = scenario.script.iter().filter(|event| matches!(event.command, Command::Cut(..)));
-    let scripted = cuts.filter_map(|event| event.lasts).map(|lasts| lasts.high.div_ceil(SECOND));
-    let length = scripted.filter(|length| (*length..=length + reconnect).contains(&seen)).max().unwrap_or(seen);
+    let length = seen.saturating_sub(reconnect).max(1);
     let of_mount = scenario.mount(0).map(|mount| mount.reconnect().high.div_ceil(SECOND));
     let usual = site.storage.usual_reconnect_seconds().map(u64::from).or(of_mount);
-    let is_stated = usual.is_some_and(|usual| usual != reconnect) && scenario.reconnect(0).is_some();
+    let is_stated = usual != Some(reconnect);
     let reconnect = if is_stated { format!(" --reconnect {reconnect}s") } else { String::new() };
     let watchdog = if site.profile == ProfileName::Sanlock51 { short_watchdog_option(scenario) } else { String::new() };
     format!("leaselab tune --length {length}s {}{reconnect}{watchdog}", site.options())

@@ -76,6 +76,21 @@ pub(super) fn add_faults(finding: &mut Finding, facts: &[Fact], at: Instant, pro
     }
 }
 
+/// Returns the release between two steps in which one host gets a lease. Without it, they would read as one slow acquire.
+/// `restated` is the kind of fact that the step of the violation tells.
+pub(super) fn releases_between(steps: &[Fact], restated: Option<Kind>, facts: &[Fact]) -> Vec<Fact> {
+    let kind = |step: &Fact| restated.filter(|_| step.kind == Kind::Violation).unwrap_or(step.kind);
+    let gains = || steps.iter().filter(|step| matches!(kind(step), Kind::Won(_) | Kind::Granted));
+    let is_alike = |one: &Fact, other: &Fact| (one.host, one.subject) == (other.host, other.subject);
+    let release_before = |later: &Fact| {
+        let earlier = gains().filter(|it| is_alike(it, later) && it.at < later.at).max_by_key(|it| it.at)?;
+        let is_between =
+            |it: &&Fact| it.kind == Kind::Released && is_alike(it, later) && (earlier.at..later.at).contains(&it.at);
+        facts.iter().find(is_between).filter(|_| !steps.iter().any(|step| is_between(&step))).cloned()
+    };
+    gains().filter_map(release_before).collect()
+}
+
 /// Chooses at most `most` facts that best explain a finding, and returns them in order of time.
 pub(super) fn causes(facts: &[Fact], focus: &Focus<'_>, most: usize) -> Vec<Fact> {
     let earlier = facts.iter().enumerate().filter(|(_, fact)| fact.at <= focus.at);

@@ -9,7 +9,7 @@ use super::facts::{Fact, Kind, Role};
 use super::headlines::{SLOW, headline};
 use super::observer::RunRecord;
 use super::periods::{Outage, Overlap};
-use super::steps::{Focus, add_faults, causes};
+use super::steps::{Focus, add_faults, causes, releases_between};
 use super::words::instant_of;
 use super::{Clock, Finding, Names, Phrase, Severity, Span, State, Subject, rule, way};
 use crate::outcome::OWN_FAILURE;
@@ -273,7 +273,7 @@ impl Draft<'_> {
             self.moment.text = format!("Version {}.", wrong.event);
             (self.finding.headline, self.harm) = (wrong.headline, wrong.harm);
         }
-        let Draft { mut finding, record, first, moment, end, lead, harm, causes: chosen, .. } = self;
+        let Draft { mut finding, record, first, moment, restated, end, lead, harm, causes: chosen, .. } = self;
         finding.lead.insert(0, format!("{lead} {harm}").trim_end().to_owned());
         let (at, steps) = (moment.at, failure.steps(&record.facts));
         if let host @ Some(_) = failure.rejoined_host() {
@@ -282,6 +282,7 @@ impl Draft<'_> {
         }
         finding.steps.extend([moment].into_iter().chain(first).chain(end).chain(steps));
         finding.steps.extend(chosen.into_iter().flatten().filter(|fact| fact.kind != Kind::LateIo));
+        finding.steps.extend(releases_between(&finding.steps, restated, &record.facts));
         let mut faults = record.facts.clone();
         faults.retain(|fact| fact.role != Role::OddIo && (record.is_minimal || !failure.is_bystander(fact, record)));
         for step in failure.odd_io_steps(record, at) {

@@ -21,7 +21,9 @@ pub struct Extras {
     pub(crate) provenance: Provenance,
     /// Whether options have changed the text since the scenario was created.
     pub(crate) is_changed: bool,
-    pub(crate) invariants: UserInvariants,
+    /// The watch of which each run gets a copy.
+    pub(crate) invariants: BesideText<&'static dyn Watch>,
+    pub(crate) inclusion: BesideText<&'static Inclusion>,
     /// By the number of each profile whose result `[expect]` states as a table.
     pub(crate) accepted: ByIndex<Accepted, { ProfileName::EVERY.len() }>,
     /// Whether processes send their requests about leases on their registered connections, and not on second ones.
@@ -66,19 +68,34 @@ pub struct Extras {
     pub slow_periods: ByIndex<SlowPeriod, SLOW_PERIODS_MAX>,
 }
 
-/// The watch of which each run gets a copy. The text of a scenario does not contain it, so it takes no part in comparisons.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct UserInvariants(pub(crate) Option<&'static dyn Watch>);
+/// What the text of a scenario no longer says about its two files.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Inclusion {
+    pub file: std::path::PathBuf,
+    /// The keys that the including file sets itself, without their tables, and apart from those of events.
+    pub own_keys: Vec<String>,
+}
 
-impl PartialEq for UserInvariants {
-    fn eq(&self, _: &UserInvariants) -> bool {
+/// Something that the text of a scenario does not contain, and that therefore takes no part in comparisons.
+#[derive(Clone, Copy)]
+pub(crate) struct BesideText<T>(pub(crate) Option<T>);
+
+impl<T> Default for BesideText<T> {
+    fn default() -> Self {
+        BesideText(None)
+    }
+}
+
+impl<T> PartialEq for BesideText<T> {
+    fn eq(&self, _: &Self) -> bool {
         true
     }
 }
 
-impl Eq for UserInvariants {}
+impl<T> Eq for BesideText<T> {}
 
-impl fmt::Debug for UserInvariants {
+impl<T> fmt::Debug for BesideText<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.is_some().fmt(f)
     }

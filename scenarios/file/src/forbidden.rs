@@ -1,7 +1,7 @@
 //! The harm that a scenario forbids: `never` and `max_downtime` of `[expect]`.
 
 use crate::reader::{BadScenario, Reader};
-use model::harm::{Kill, RunHarm};
+use model::harm::{FailedWrites, Kill, RunHarm};
 use model::setup::HostSet;
 
 /// The words of `never`.
@@ -16,6 +16,7 @@ pub struct Forbidden {
     pub kills_allowed_on: HostSet,
     pub reset: bool,
     pub failed_write: bool,
+    pub failed_writes_allowed_on: HostSet,
     /// For how long each VM, volume or lease may be down in one run. `None`: for any time.
     pub downtime_micros_max: Option<u64>,
 }
@@ -27,11 +28,17 @@ impl Forbidden {
         harm.kills.iter().find(|kill| self.kill && !self.kills_allowed_on.contains(kill.host))
     }
 
+    /// Returns the first failed writes that are forbidden.
+    #[inline]
+    pub fn first_failed_writes<'a>(&self, harm: &'a RunHarm) -> Option<&'a FailedWrites> {
+        harm.failed_writes.iter().find(|it| self.failed_write && !self.failed_writes_allowed_on.contains(it.host))
+    }
+
     pub fn is_broken_by(&self, harm: &RunHarm) -> bool {
         let is_too_long = |most| harm.total_downtimes().into_values().any(|(micros, _)| micros > most);
         self.first_kill(harm).is_some()
             || self.reset && !harm.resets.is_empty()
-            || self.failed_write && !harm.failed_writes.is_empty()
+            || self.first_failed_writes(harm).is_some()
             || self.downtime_micros_max.is_some_and(is_too_long)
     }
 

@@ -30,6 +30,7 @@ pub mod forbidden;
 pub mod formula;
 pub mod hard_cases;
 pub mod incident;
+pub mod include;
 pub mod known;
 pub mod language;
 mod libvirt;

@@ -38,6 +38,20 @@ pub fn length_of_cut(scenario: &Scenario, cut: &ScriptedEvent) -> Option<Range> 
     ends.reduce(|one, other| Range::new(one.low.min(other.low), one.high.min(other.high)))
 }
 
+/// Whether a command takes this storage away.
+pub fn cuts_off(command: &Command, storage: usize) -> bool {
+    is_cut(command) && !matches!(command, Command::Cut(_, Some(only)) if usize::from(*only) != storage)
+}
+
+/// Returns how long a host lacks its storage in a cut: the [`length_of_cut`], and then the time to reconnect. All advice
+/// takes this for the length of an outage.
+pub fn length_of_outage(scenario: &Scenario, cut: &ScriptedEvent) -> Option<Range> {
+    let storages = (0..scenario.storages.len()).filter(|storage| cuts_off(&cut.command, *storage));
+    let reconnect = storages.filter_map(|storage| scenario.reconnect(storage)).max_by_key(|time| time.high);
+    let (lasts, reconnect) = (length_of_cut(scenario, cut)?, reconnect.unwrap_or(Range::exactly(0)));
+    Some(Range::new(lasts.low + reconnect.low, lasts.high + reconnect.high))
+}
+
 /// Whether an event takes the storage with the leases away from a host, at a time of its own. A cut that the scenario
 /// allows to kill is no such outage.
 pub fn is_outage(scenario: &Scenario, event: &ScriptedEvent) -> bool {

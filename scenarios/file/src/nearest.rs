@@ -35,6 +35,7 @@ pub(crate) fn hint_for_guess(key: &str) -> Option<&'static str> {
     Some(match key.to_lowercase().replace('_', "-").trim_end_matches('s') {
         "torn-write" => "; for torn writes, put torn = { one_in = 10 } under [faults], and sector = 4096 under [disk]",
         "crash" | "host-crash" => "; for host crashes, put power-loss = { every = \"120s\" } under [faults]",
+        "include" | "import" | "extend" => "; to share a cluster, put include = \"cluster.toml\" above the first table",
         "sweep" => "; a sweep needs no key: leaselab what-if FILE --sweep io_timeout=5..30",
         "stateright" => "; stateright needs no key: leaselab check FILE",
         "run" | "seed" => "; the command chooses the runs: leaselab simulate FILE --seeds 1000",

@@ -46,11 +46,12 @@ pub fn with_invariants(mut scenario: Scenario, invariants: Option<&'static dyn W
     scenario
 }
 
-/// Parses another text of a scenario, which keeps its name, its file, its provenance and its invariants.
+/// Parses another text of a scenario, which keeps its name, its files, its provenance and its invariants.
 pub fn with_text(scenario: &Scenario, text: &str) -> Result<Scenario, BadScenario> {
     let mut new = Scenario::parse_as(provenance(scenario), &scenario.name, &scenario.file, text)?;
     // A user's scenario has no original, and must equal the one that is parsed from its text.
     new.manager.settings.extras.is_changed = !is_own(scenario) && (is_changed(scenario) || new.text != scenario.text);
+    new.manager.settings.extras.inclusion = extras_of(scenario).inclusion;
     Ok(with_invariants(new, invariants(scenario)))
 }
 
@@ -75,7 +76,12 @@ pub fn parse_stored(name: &str, file: &str, text: &str) -> Result<Scenario, BadS
 
 /// Returns the scenario as if its file had this `key` under `[run]`.
 pub fn with_key_of_run(scenario: &Scenario, key: &str, value: &str) -> Scenario {
-    let text = with_entry(&scenario.text, &["run", key], value).expect("[run] takes a key");
+    with_key(scenario, ["run", key], value)
+}
+
+/// The same for a key of any table.
+pub fn with_key(scenario: &Scenario, path: [&str; 2], value: &str) -> Scenario {
+    let text = with_entry(&scenario.text, &path, value).expect("a table takes a key");
     let named = with_text(scenario, &text).expect("the caller has tested the value");
     Scenario { external: scenario.external.clone(), remarks: scenario.remarks.clone(), ..named }.with_lines_of(scenario)
 }

@@ -57,7 +57,7 @@ use crate::nearest::{hint_for_guess, nearest};
 use crate::origin::created_by;
 use crate::profile::ProfileName;
 use crate::random::Range;
-use crate::reader::{BadScenario, Located, MistakeKind, Names, Reader, Source, line_ends};
+use crate::reader::{BadScenario, Located, Names, Reader, Source, line_ends};
 use crate::records::RecordPlan;
 use crate::scenario::{Expected, RunPlan, Scenario, Style, Workload, needs_sanlock_5, possible_profiles};
 use crate::site::SiteTable;
@@ -70,34 +70,16 @@ use model::limits::Budget;
 use model::setup::{Host, HostSet};
 pub use script::parse_hex;
 use std::cell::RefCell;
-use std::path::Path;
 
 type Read<T> = Result<T, BadScenario>;
 
 /// EIO: the error of all I/O on a failing path.
 const EIO: u16 = 5;
 
+pub(crate) const INCLUDE: &str = "include";
 const WITHOUT_BEYOND: &str = "none: this fault breaks an assumption of all leases (leaselab explain beyond)";
 
 impl Scenario {
-    /// Reads a scenario file that is in UTF-8.
-    ///
-    /// # Errors
-    ///
-    /// Returns one line that states the place, what was expected and what was found.
-    #[deprecated = "read the file and give its text to Scenario::parse"]
-    pub fn load(path: &Path) -> Result<Scenario, BadScenario> {
-        let file = path.display().to_string();
-        let text = std::fs::read_to_string(path).map_err(|error| BadScenario {
-            kind: MistakeKind::Other,
-            file: file.clone(),
-            line: 1,
-            what: format!("expected a readable scenario file, found: {error}"),
-        })?;
-        let name = path.file_stem().map_or_else(|| file.clone(), |stem| stem.to_string_lossy().into_owned());
-        Scenario::parse(&name, &file, &text)
-    }
-
     /// Reads a scenario from its text. First repairs typographic quotation marks and spaces, and translates the words
     /// of earlier versions. `file` only appears in errors and remarks.
     ///
@@ -124,6 +106,9 @@ impl Scenario {
         }
         let story = opening_comment(text);
         let mut reader = Reader::file(source, document)?;
+        if let Some(at) = reader.position(INCLUDE) {
+            return Err(refusal_of_include(source, at, reader.peek_text(INCLUDE).is_some()));
+        }
         let mut scenario = created_by(provenance, read_scenario(&mut reader, name, file, text, story)?);
         crate::world::faults::add_all(&mut scenario);
         reader.finish()?;
@@ -137,6 +122,17 @@ impl Scenario {
 pub(crate) fn opening_comment(text: &str) -> String {
     let lines = text.lines().skip_while(|line| line.trim().is_empty()).take_while(|line| line.starts_with('#'));
     lines.map(|line| line.trim_start_matches('#').trim()).collect::<Vec<_>>().join("\n").trim().to_owned()
+}
+
+/// Returns the error about an `include` that reaches the parser, at this byte offset.
+fn refusal_of_include(source: Source<'_>, at: usize, is_text: bool) -> BadScenario {
+    let what = if is_text {
+        "expected a scenario that is read from a file, because the path is relative to that, found a text without one. \
+         `leaselab scenario show FILE` prints both files as one"
+    } else {
+        "expected the path of one file, such as \"cluster.toml\", found no quoted string"
+    };
+    source.error_at(at, format_args!("{INCLUDE}: {what}"))
 }
 
 /// Reads all tables of a file, each after those that it refers to. `story` is the opening comment.
@@ -219,6 +215,8 @@ fn read_scenario(reader: &mut Reader<'_>, name: &str, file: &str, text: &str, st
     })?;
     extras.site = reader.table("site", SiteTable::read)?;
     extras.forbidden.kills_allowed_on = hosts_among(reader, "kills_allowed_on", &expect.kills_allowed_on, &hosts)?;
+    extras.forbidden.failed_writes_allowed_on =
+        hosts_among(reader, "failed_writes_allowed_on", &expect.failed_writes_allowed_on, &hosts)?;
     let (latency, mix, faults) =
         reader.table("faults", |table| read_faults(table, beyond, &hosts, has_vms, &lvm, &mut extras))?;
     manager.settings.extras = extras;

@@ -62,9 +62,21 @@ pub(crate) fn line_ends(text: &str) -> Vec<usize> {
     text.match_indices('\n').map(|(at, _)| at).collect()
 }
 
+pub(crate) fn parse_document(source: Source<'_>) -> Result<DeTable<'_>, BadScenario> {
+    DeTable::parse(source.text).map(Spanned::into_inner).map_err(|error| {
+        let at = error.span().map_or(0, |span| span.start);
+        let message = error.message().lines().collect::<Vec<_>>().join(", ");
+        // Mention a character that is not ASCII. It may look like another one, so a person would hardly find it.
+        let strange = source.text.get(at..).and_then(|rest| rest.chars().next());
+        let strange = strange.filter(|char| !char.is_ascii());
+        let strange = strange.map(|char| format!(" at {char:?} (U+{:04X})", u32::from(char))).unwrap_or_default();
+        source.error_at(at, format!("expected TOML, found a syntax error{strange}: {message}"))
+    })
+}
+
 impl Source<'_> {
     /// Returns the line of a byte offset, counted from 1.
-    fn line(self, at: usize) -> usize {
+    pub(crate) fn line(self, at: usize) -> usize {
         self.ends.partition_point(|end| *end < at) + 1
     }
 
@@ -158,16 +170,7 @@ impl Names<'_> {
 impl<'a> Reader<'a> {
     /// Returns the top-level table of the file, which it parses unless the caller has done so.
     pub(crate) fn file(source: Source<'a>, parsed: Option<DeTable<'a>>) -> Read<Reader<'a>> {
-        let document = parsed.map_or_else(|| DeTable::parse(source.text).map(Spanned::into_inner), Ok);
-        let document = document.map_err(|error| {
-            let at = error.span().map_or(0, |span| span.start);
-            let message = error.message().lines().collect::<Vec<_>>().join(", ");
-            // Mention a character that is not ASCII. It may look like another one, so a person would hardly find it.
-            let strange = source.text.get(at..).and_then(|rest| rest.chars().next());
-            let strange = strange.filter(|char| !char.is_ascii());
-            let strange = strange.map(|char| format!(" at {char:?} (U+{:04X})", u32::from(char))).unwrap_or_default();
-            source.error_at(at, format!("expected TOML, found a syntax error{strange}: {message}"))
-        })?;
+        let document = parsed.map_or_else(|| parse_document(source), Ok)?;
         // The top-level table has no title, and begins with the file.
         Ok(Reader::new(source, String::new(), Some(""), 0, document))
     }

@@ -192,6 +192,16 @@ impl Scenario {
         Ok(self.changed(settings, Purpose::Verdict)?.with_lines_of(self))
     }
 
+    /// Returns the scenario with runs that are so many microseconds longer, and whose downtime can reach their end.
+    #[doc(hidden)]
+    pub fn to_measure_downtime(&self, micros: u64) -> Result<Scenario, String> {
+        self.rewritten(|file| {
+            times::lengthen(file, self, micros);
+            let limit = times::text_of(crate::random::Range::exactly(self.run.duration.high + micros));
+            table_mut(file, "expect").insert("max_downtime".to_owned(), limit);
+        })
+    }
+
     /// Gives the events the lines that they have in the user's file.
     #[doc(hidden)]
     pub fn with_lines_of(mut self, original: &Scenario) -> Scenario {
@@ -326,7 +336,7 @@ enum Purpose {
     Verdict,
 }
 
-fn as_comment(text: &str) -> String {
+pub(crate) fn as_comment(text: &str) -> String {
     text.lines().map(|line| format!("# {line}").trim_end().to_owned() + "\n").collect()
 }
 

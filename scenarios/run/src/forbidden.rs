@@ -64,8 +64,7 @@ impl Audit<'_> {
     }
 
     fn failed_write(&self) -> Option<Violation> {
-        let first = self.meter.harm().failed_writes.first();
-        let &FailedWrites { at, it, host, .. } = first.filter(|_| self.forbidden.failed_write)?;
+        let &FailedWrites { at, it, host, .. } = self.forbidden.first_failed_writes(self.meter.harm())?;
         let (name, label) = (it.name(self.setup), self.setup.label(host));
         let what = format!("{name} got an I/O error on {label}, and the scenario allows no failed write");
         Some(Violation::new(Symptom::ForbiddenFailedWrite, at, &[host], what).about(it))

@@ -240,9 +240,20 @@ impl<'a> Experiment<'a> {
         }
     }
 
-    /// Whether a run that has failed with other settings fails with these, too.
-    pub fn fails(&self, run: RunId, runner: Runner<'_>) -> bool {
-        run.kind != RunKind::Fixed && self.run(run, runner).failure.is_some()
+    /// Calls `repeat` with the case of one of the gate's runs, and with the violations that this run may go past. `None`
+    /// for a run of the kind [`RunKind::Fixed`], which is about bugs and not about settings.
+    #[doc(hidden)]
+    pub fn with_case<T>(
+        &self,
+        run: RunId,
+        runner: Runner<'_>,
+        repeat: impl FnOnce(&Case<'_>, Acceptance) -> T,
+    ) -> Option<T> {
+        let scenario = self.scenario_of(run);
+        let mut case = Case::new(&scenario, self.profile, run.seed);
+        (runner.prepare)(&mut case);
+        let acceptance = if run.kind == RunKind::Hard { self.acceptance_of_hard_cases() } else { self.acceptance() };
+        (run.kind != RunKind::Fixed).then(|| repeat(&case, acceptance))
     }
 
     fn acceptance(&self) -> Acceptance {
@@ -315,10 +326,14 @@ impl<'a> Experiment<'a> {
 
     /// A release of sanlock has a lesser bug in some hard case of almost any file. So under a release, only a split
     /// brain or forbidden harm fails.
+    fn acceptance_of_hard_cases(&self) -> Acceptance {
+        let own = self.acceptance();
+        if self.profile.is_sanlock() { own.with_lesser() } else { own }.strictly()
+    }
+
     fn run_hard_case(&self, seed: u64, runner: Runner<'_>) -> Judgement {
         let own = self.acceptance();
-        let acceptance = if self.profile.is_sanlock() { own.with_lesser() } else { own }.strictly();
-        let report = self.run_past(acceptance, seed, runner);
+        let report = self.run_past(self.acceptance_of_hard_cases(), seed, runner);
         let mut judgement = Judgement::of_run(RunId { kind: RunKind::Hard, seed }, &self.scenario, &report, false);
         let is_unnamed = report.accepted.first().is_some_and(|(symptom, _)| !own.strictly().names(symptom.property()));
         judgement.accepted_hard_cases = u64::from(report.is_expected && !is_unnamed);

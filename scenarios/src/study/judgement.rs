@@ -67,6 +67,14 @@ pub struct Judgement {
     pub gaps: Gaps,
     /// The longest single downtime in any run.
     pub downtime_micros_max: Option<u64>,
+    /// The largest sum of downtimes that a VM, volume or lease had in one run. `max_downtime` limits this.
+    #[doc(hidden)]
+    pub total_downtime_micros_max: u64,
+    /// The same for the plain seeds alone, as the gate's table has it.
+    #[doc(hidden)]
+    pub plain_downtime_micros_max: u64,
+    #[doc(hidden)]
+    pub actions: u64,
     /// In how many runs a host lost its leases.
     pub lost_leases: u64,
     /// How many hard cases had a failure that the file lists.
@@ -108,8 +116,11 @@ impl Judgement {
             true => Some(FailedRun { run, property: None, symptom: None, what: "one seed gave two runs".to_owned() }),
             false => report.ends_campaign().then(|| FailedRun::of(run, report)),
         };
-
+        let total = report.harm.total_downtimes().into_values().map(|(micros, _)| micros).max().unwrap_or(0);
         Judgement {
+            total_downtime_micros_max: total,
+            plain_downtime_micros_max: if run.kind == RunKind::Plain { total } else { 0 },
+            actions: outcome.actions,
             runs: u64::from(!outcome.stopped),
             failed: u64::from(failure.is_some()),
             failure,
@@ -146,6 +157,9 @@ impl Judgement {
         self.failure = self.failure.take().or(later.failure);
         self.gaps.doubts.extend(later.gaps.doubts);
         self.downtime_micros_max = self.downtime_micros_max.max(later.downtime_micros_max);
+        self.total_downtime_micros_max = self.total_downtime_micros_max.max(later.total_downtime_micros_max);
+        self.plain_downtime_micros_max = self.plain_downtime_micros_max.max(later.plain_downtime_micros_max);
+        self.actions += later.actions;
         self.accepted_hard_cases += later.accepted_hard_cases;
         self.lost_leases += later.lost_leases;
         self.is_cut |= later.is_cut;

@@ -4,7 +4,7 @@ use super::baseline::Comparison;
 use super::real::Results;
 use super::review::finding::{self, Finding};
 use super::work::Work;
-use super::{files, green, pages, report};
+use super::{files, green, pages, remedies, report};
 use crate::files::destination::{Destination, is_folder};
 use crate::files::results::Outputs;
 use crate::output::layout::print_ending;
@@ -13,6 +13,7 @@ use crate::terminal::colour;
 use crate::terminal::interrupt::may_go_on;
 use crate::terminal::screen::Screen;
 use harness::internal::canary;
+use harness::internal::describe::layout::Layout;
 use harness::internal::gate::checked::{own_harm, own_tested};
 use harness::internal::gate::findings::Findings;
 use harness::internal::misuse::Misuse;
@@ -20,7 +21,7 @@ use lease_core::printable::shown;
 use model::excuse::Excused;
 use reports::excuses::{self, ExcusedIn};
 use reports::results::CheckResult;
-use reports::scope::Scope;
+use reports::scope::{ClusterRemedy, Scope};
 use reports::{outcome, table};
 use std::path::Path;
 use text::number::counted;
@@ -37,6 +38,7 @@ pub(super) struct Answer<'a> {
     pub(super) results: &'a Results,
     pub(super) comparison: Option<&'a Comparison>,
     pub(super) seconds: u64,
+    pub(super) remedies: Vec<ClusterRemedy>,
 }
 
 impl Answer<'_> {
@@ -107,7 +109,7 @@ impl Answer<'_> {
             other_answers.push(format!("{} ({})", finding.headline, finding.name));
         }
         let (headline, notes) = (self.red_headline(), self.notes(true));
-        let top = (headline.as_deref(), notes.as_str());
+        let top = (headline.as_deref(), &self.remedies[..], notes.as_str());
         pages::write(folder, &self.findings.checked, &other_answers, &self.listed(), top, judged, arguments.files.force)
     }
 
@@ -115,12 +117,15 @@ impl Answer<'_> {
         let Findings { checked, different, unfinished, .. } = self.findings;
         let verdicts = report::in_full(self.self_tests, checked, different, &self.excuses_table());
         let unfinished = unfinished.iter().map(outcome::line).collect::<String>();
-        file.write_text(&(verdicts + &unfinished + &finding::in_full(&self.listed())))
+        let remedies = Some(remedies::text(&self.remedies)).filter(|it| !it.is_empty()).map(|it| format!("\n{it}"));
+        file.write_text(&(verdicts + &unfinished + &finding::in_full(&self.listed()) + &remedies.unwrap_or_default()))
     }
 
-    /// Prints the answer. `file` is the detailed report, if it was written.
+    /// Prints the rest of the answer. `worst` is what [`Answer::print_verdict`] has returned, and `file` the detailed report,
+    /// if it was written.
     pub(super) fn print(
         &self,
+        worst: Option<Layout>,
         judged: &[CheckResult],
         file: Option<&Path>,
         is_interrupted: bool,
@@ -128,7 +133,13 @@ impl Answer<'_> {
     ) -> Result<(), Misuse> {
         let (work, checked, is_red) = (self.work, &self.findings.checked, self.is_red());
         let (is_catalogue, is_verbose) = (work.arguments.is_catalogue(), work.arguments.detail.verbose);
-        self.print_verdict(is_interrupted, screen)?;
+        if let Some(layout) = worst {
+            print_ending(&report::with_advice(layout, checked, &self.remedies), screen)?;
+        }
+        if is_red {
+            screen.prose(&report::others(checked, &self.findings.different))?;
+            files::print(checked, work.options.property, screen)?;
+        }
         screen.prose(&self.notes(is_verbose))?;
         let is_whole = work.arguments.comparison.only.is_empty() && !is_red && !is_interrupted;
         if work.selection.is_about_leaselab() && is_whole && (is_catalogue || is_verbose) {
@@ -157,33 +168,38 @@ impl Answer<'_> {
         Ok(())
     }
 
-    /// Prints the first line, and the text that explains it.
-    fn print_verdict(&self, is_interrupted: bool, screen: &mut Screen) -> Result<(), Misuse> {
+    /// Prints the first line, and the text that explains it. Of a red gate, returns the layout of the worst failure, whose
+    /// story it has printed.
+    pub(super) fn print_verdict(&self, is_interrupted: bool, screen: &mut Screen) -> Result<Option<Layout>, Misuse> {
         let (work, checked, seconds) = (self.work, &self.findings.checked, self.seconds);
-        let (table, is_verbose) = (files::text(checked, work.options.property), work.arguments.detail.verbose);
+        let is_verbose = work.arguments.detail.verbose;
         screen.with_headline(colour::severity_if(self.is_red(), is_interrupted));
         if let Some(headline) = self.red_headline() {
             // Scripts and `--quiet` take only the first line, so it is never broken.
             screen.say(&format!("RED after {seconds} s: {}.\n", shown(&headline)))?;
-            if let Some(layout) = report::worst(checked, is_verbose) {
-                screen.prose(&format!("{}\n", layout.story))?;
-                print_ending(&layout, screen)?;
-            }
-            return screen.prose(&(report::others(checked, &self.findings.different) + &table));
+            let worst = report::worst(checked, is_verbose);
+            worst.iter().try_for_each(|layout| screen.prose(&format!("{}\n", layout.story)))?;
+            return Ok(worst);
         }
-        let text = if is_interrupted {
-            format!(
+        let around_table = |before: &str, after: &str, screen: &mut Screen| {
+            screen.prose(before)?;
+            files::print(checked, work.options.property, screen)?;
+            screen.prose(after)
+        };
+        if is_interrupted {
+            screen.prose(&format!(
                 "UNDECIDED: interrupted after {seconds} s, nothing wrong until then\n\
                  The test has neither passed nor failed. Run it again, and let it finish.\n"
-            )
+            ))?;
         } else if let Some(real) = &work.real {
-            real.green(self.results, seconds) + &table
+            around_table(&real.green(self.results, seconds), "", screen)?;
         } else if !work.arguments.comparison.only.is_empty() {
-            format!("GREEN after {seconds} s: no difference from the baseline.\n")
+            screen.prose(&format!("GREEN after {seconds} s: no difference from the baseline.\n"))?;
         } else {
-            green::text(self.findings, work.options, seconds, &table, is_verbose)
-        };
-        screen.prose(&text)
+            let [before, after] = green::text(self.findings, work.options, seconds, is_verbose);
+            around_table(&before, &after, screen)?;
+        }
+        Ok(None)
     }
 
     /// Writes JSON and JUnit, as far as the user has requested them.
@@ -203,7 +219,15 @@ impl Answer<'_> {
         scope.unused_files = self.work.inputs.unused_files.iter().map(|file| file.display().to_string()).collect();
         scope.searched_in_part = self.findings.bounded_searches.iter().map(ToString::to_string).collect();
         let judged = &[judged, &self.findings.unfinished].concat();
-        let outputs = outputs.describing(judged, |index| Some(checked.get(index)?.failure(&may_go_on)));
+        scope.remedies.clone_from(&self.remedies);
+        let outputs = outputs.describing(judged, |index| {
+            let check = checked.get(index)?;
+            let mut layout = check.layout_of_failure(&may_go_on);
+            layout
+                .explanation
+                .extend(self.remedies.iter().filter(|it| remedies::is_about(it, check)).flat_map(remedies::paragraphs));
+            Some(layout.to_string())
+        });
         outputs.write_gate(self.self_tests, judged, scope)
     }
 }

@@ -1,6 +1,8 @@
 //! The table of a gate: one row for each of the user's files, with each limit beside what was measured.
 
+use crate::terminal::screen::Screen;
 use harness::internal::gate::checked::GateCheck;
+use harness::internal::misuse::Misuse;
 use lease_core::printable::shown;
 use model::history::Property;
 use reports::harm::{OF_SHARED_WRITERS, how_to_forbid};
@@ -8,17 +10,16 @@ use reports::results::CheckResult;
 use reports::tested::has_ended_early;
 use scenarios::origin::is_of_user;
 use text::number::grouped;
-use text::table::{columns, folded};
-use text::wrap::WIDTH;
+use text::table::columns;
 
 pub(super) fn has_row(check: &GateCheck<'_>) -> bool {
     is_of_user(check.scenario) && check.harm.has_runs()
 }
 
-/// Returns the table, and the lines that explain it. `only` is the one invariant that was checked, if there is one.
-pub(super) fn text(checked: &[GateCheck<'_>], only: Option<Property>) -> String {
+/// Prints the table, and the lines that explain it. `only` is the one invariant that was checked, if there is one.
+pub(super) fn print(checked: &[GateCheck<'_>], only: Option<Property>, screen: &mut Screen) -> Result<(), Misuse> {
     let files = checked.iter().filter(|check| has_row(check)).collect::<Vec<_>>();
-    let Some(first) = files.first() else { return String::new() };
+    let Some(first) = files.first() else { return Ok(()) };
     let has_profiles = files.iter().any(|check| check.profile != first.profile);
     let name = |check: &GateCheck<'_>| match has_profiles {
         true => format!("{} ({})", shown(&check.scenario.name), check.profile),
@@ -46,18 +47,20 @@ pub(super) fn text(checked: &[GateCheck<'_>], only: Option<Property>) -> String 
     // A title that ends in a blank aligns its column to the left.
     let titles = used.iter().map(|column| format!("{} ", rows[0][*column].0)).collect::<Vec<_>>();
     let rows = rows.iter().map(|row| used.iter().map(|column| row[*column].1.clone()).collect()).collect::<Vec<_>>();
-    let table = folded(&columns(&titles.iter().map(String::as_str).collect::<Vec<_>>(), &rows), WIDTH);
+    let table = columns(&titles.iter().map(String::as_str).collect::<Vec<_>>(), &rows);
+    screen.table(&format!("\n{table}"))?;
 
-    let mut text = format!("\n{}\n", table.trim_start_matches('\n'));
+    let mut text = "\n".to_owned();
     let cut_short = files.iter().filter(|check| has_ended_early(&check.judged, &check.tested)).map(|check| name(check));
     if let names @ [_, ..] = &cut_short.collect::<Vec<_>>()[..] {
-        text += &format!("A violation ends a run, so {} may do more harm than this.\n", names.join(", "));
+        text += &format!("The runs end at a violation, so {} may do more harm than this.\n", names.join(", "));
     }
+    let has_several = files.iter().any(|check| check.scenario.name != first.scenario.name);
     let passed = files.iter().filter(|check| !check.is_wrong());
     if passed.clone().any(|check| check.harm.has_shared_writers()) {
         text += &format!("Two hosts wrote to a volume that both had active. {OF_SHARED_WRITERS}\n");
     }
-    text + &how_to_forbid(passed.map(|check| (&check.harm, check.scenario)))
+    screen.prose(&(text + &how_to_forbid(passed.map(|check| (&check.harm, check.scenario)), has_several)))
 }
 
 /// Returns all verdicts about the file of `check`. A search or a budget adds some of its own.

@@ -14,14 +14,8 @@ use scenarios::conversations::{Conversation, conversations, conversations_of_san
 use std::fmt::Write as _;
 use text::number::{counted, grouped};
 
-/// Returns the text for a gate in which everything is as expected. `table` has the rows of the user's files.
-pub(super) fn text(
-    findings: &Findings<'_>,
-    options: GateOptions,
-    seconds: u64,
-    table: &str,
-    is_verbose: bool,
-) -> String {
+/// Returns the text for a gate in which everything is as expected, before and after the table of the user's files.
+pub(super) fn text(findings: &Findings<'_>, options: GateOptions, seconds: u64, is_verbose: bool) -> [String; 2] {
     let checked = &findings.checked;
     let verdicts = match checked.len() {
         0 => "no violation was found".to_owned(),
@@ -49,9 +43,8 @@ pub(super) fn text(
             outcome::engine_line(one.profile, None)
         };
     }
-    text += table;
-    text += &stale::replaced(checked);
-    text += &match findings.runs_of_budget {
+    let mut rest = stale::replaced(checked);
+    rest += &match findings.runs_of_budget {
         None => String::new(),
         Some(0) => {
             "The budget added no runs. It does not apply to traces, to worlds, or to a scenario that is meant to \
@@ -63,9 +56,9 @@ pub(super) fn text(
         }
     };
     if is_verbose {
-        text += &further_work(findings);
+        rest += &further_work(findings);
     }
-    text + &limits(findings, options.depth, is_verbose)
+    [text, rest + &limits(findings, options.depth, is_verbose)]
 }
 
 /// Counts the runs and searches, as the end of a sentence. Begins with a blank.

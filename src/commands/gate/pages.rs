@@ -12,6 +12,7 @@ use harness::internal::misuse::Misuse;
 use page::{ChecksPage, Purpose};
 use reports::outcome;
 use reports::results::CheckResult;
+use reports::scope::ClusterRemedy;
 use scenarios::Scenario;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -23,13 +24,13 @@ const WITH_REMEDIES: usize = 3;
 /// Writes a page for each wrong verdict that has a run, and the index. Notes the paths of the pages in `judged`, which
 /// has copies of the verdicts of `checked` in their order. `other_answers` has a line for each
 /// differing answer that makes the gate red. Each of the `findings` gets a page, too. The index
-/// has the lines of `notes` below its headline, which is `red_headline` if the gate is red.
+/// has the `remedies`, and the lines of `notes` below its headline, which is `red_headline` if the gate is red.
 pub(super) fn write(
     folder: &Path,
     checked: &[GateCheck<'_>],
     other_answers: &[String],
     findings: &[&Finding],
-    (red_headline, notes): (Option<&str>, &str),
+    (red_headline, remedies, notes): (Option<&str>, &[ClusterRemedy], &str),
     judged: &mut [CheckResult],
     force: Force,
 ) -> Result<(), Misuse> {
@@ -72,7 +73,7 @@ pub(super) fn write(
         red_headline,
         &title_of,
         &command_of,
-        notes,
+        (remedies, notes),
         &index_section(findings),
     ))
 }

@@ -1,5 +1,6 @@
 //! The text of a red gate, the sentences that it shares with a green one, and the file with all details.
 
+use super::remedies;
 use crate::arguments::command_line::command_line;
 use crate::commands::check;
 use crate::commands::simulate::answers::witness_command;
@@ -14,6 +15,7 @@ use harness::internal::invocation::Invocation;
 use lease_core::printable::shown;
 use model::history::Property;
 use reports::results::{CampaignVerdict, CheckResult, Expectation};
+use reports::scope::ClusterRemedy;
 use reports::{outcome, table};
 use scenarios::conversations::Different;
 use scenarios::origin::is_generated;
@@ -41,7 +43,7 @@ pub(super) fn passed_traces(checked: &[GateCheck<'_>]) -> String {
 }
 
 /// Returns the wrong verdicts, the worst first. A stale one accuses the engine of nothing, and comes last.
-fn wrong_ones<'a, 'b>(checked: &'a [GateCheck<'b>]) -> Vec<&'a GateCheck<'b>> {
+pub(super) fn wrong_ones<'a, 'b>(checked: &'a [GateCheck<'b>]) -> Vec<&'a GateCheck<'b>> {
     let mut wrong = checked.iter().filter(|checked| checked.is_wrong()).collect::<Vec<_>>();
     wrong.sort_by_key(|checked| (checked.is_stale(), outcome::worst_first(&checked.judged)));
     wrong
@@ -73,8 +75,20 @@ pub(super) fn worst(checked: &[GateCheck<'_>], is_verbose: bool) -> Option<Layou
     if wrong.len() > 1 {
         layout.story.insert_str(0, "This is the worst failure.\n");
     }
-    layout.explanation.push(Paragraph::of_advice(&what_to_do(worst, &wrong)));
     Some(layout)
+}
+
+/// Adds what to do to the layout of the [`worst`] verdict.
+pub(super) fn with_advice(mut layout: Layout, checked: &[GateCheck<'_>], all: &[ClusterRemedy]) -> Layout {
+    let wrong = wrong_ones(checked);
+    let Some(worst) = wrong.first() else { return layout };
+    if all.first().is_some_and(|remedy| remedies::is_about(remedy, worst) && !remedy.what_to_do.is_empty()) {
+        layout.notes.insert_str(0, &other_ways(worst, &wrong));
+    } else {
+        layout.explanation.push(Paragraph::of_advice(&format!("{}\n{}", first_step(worst), other_ways(worst, &wrong))));
+    }
+    layout.explanation.extend(all.iter().flat_map(remedies::paragraphs));
+    layout
 }
 
 /// Says how many wrong verdicts there are of each kind, and what else has made the gate red.
@@ -87,9 +101,9 @@ pub(super) fn others(checked: &[GateCheck<'_>], different: &[Different]) -> Stri
     text + stale::of_catalogue(checked, different)
 }
 
-/// Says what to do about the `wrong` verdicts, of which `worst` is described above this paragraph.
-fn what_to_do(worst: &GateCheck<'_>, wrong: &[&GateCheck<'_>]) -> String {
-    let mut text = format!("{}\n", first_step(worst));
+/// Says how to accept, renew or keep the `wrong` verdicts, of which `worst` is described above these lines.
+fn other_ways(worst: &GateCheck<'_>, wrong: &[&GateCheck<'_>]) -> String {
+    let mut text = String::new();
     if !worst.is_stale() {
         // `expect` finds a new cause from the file itself.
         let without_fixes = Invocation { behaviours: String::new(), ..worst.invocation.clone() };

@@ -23,6 +23,7 @@ use harness::internal::misuse::Misuse;
 use reports::results::CheckResult;
 use reports::scope::Skipped;
 use scenarios::Scenario;
+use scenarios::origin::is_own;
 
 /// All that a gate is to test.
 pub(super) struct Work<'a> {
@@ -31,6 +32,8 @@ pub(super) struct Work<'a> {
     pub(super) invocation: Invocation,
     /// The scenarios for the engine. Empty for a real sanlock.
     pub(super) selection: Selection,
+    /// The user's files among them, without `--set` and `--profile`.
+    pub(super) files: Vec<Scenario>,
     pub(super) real: Option<RealGate>,
     /// The scenarios that the real sanlock cannot run.
     pub(super) impossible: Vec<Skipped>,
@@ -57,14 +60,17 @@ impl<'a> Work<'a> {
         if is_catalogue && arguments.first_seed.is_some() && arguments.budget.is_none() {
             return Err(Misuse::new("--first-seed: expected a scenario or --budget, found neither"));
         }
+        let mut files = Vec::new();
         let mut select = |kind| {
             let has_scenarios = is_catalogue || !inputs.scenarios.is_empty();
             let scenarios = if has_scenarios { selection::read(&inputs.scenarios, kind)? } else { Vec::new() };
             print_warnings(selection::remarks(&scenarios));
+            inputs.note_includes(&scenarios);
             if kind == Kind::Stories {
                 // A real sanlock leaves out the worlds of a folder.
                 inputs.note_worlds(&scenarios)?;
             }
+            files = scenarios.iter().filter(|scenario| is_own(scenario)).cloned().collect();
             arguments.settings.apply(scenarios, arguments.profile)
         };
         let (selection, real, impossible) = match programs {
@@ -94,7 +100,19 @@ impl<'a> Work<'a> {
             _ => None,
         };
         let canary = canary::scenario();
-        Ok(Work { arguments, options, invocation, selection, real, impossible, baseline, traces, inputs, canary })
+        Ok(Work {
+            arguments,
+            options,
+            invocation,
+            selection,
+            files,
+            real,
+            impossible,
+            baseline,
+            traces,
+            inputs,
+            canary,
+        })
     }
 
     /// Runs the real sanlock, if there is one. It spends its budget here, too.

@@ -1,8 +1,9 @@
 //! `scenario new`: writes a commented scenario file that runs as it is, and that shows where to put the user's failure.
-//!
-//! In its [`Template`], a word in braces stands for a value that follows from the arguments. The text from
-//! `{with manager}` or `{without manager}` to the next such word or `{end}` is written only for such a cluster.
+//! Given a directory, it writes the gate of a cluster.
 
+mod fill;
+
+use super::folder;
 use crate::arguments::Force;
 use crate::arguments::statement::StatedCluster;
 use crate::files::destination::{Content, Destination};
@@ -10,14 +11,10 @@ use crate::terminal::screen::Screen;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use harness::internal::input::templates::{self, Template};
 use harness::internal::misuse::Misuse;
-use import::toml_string;
 use lease_core::printable::shown;
-use scenarios::{Product, ProfileName, Scenario};
+use scenarios::Scenario;
 use std::path::PathBuf;
-use tune::formulas::Setting;
-use tune::statement::{
-    ENGINE, NO_GROUP_REPAIR, NO_MANAGER, Statement, USUAL_ERROR_POLICY, WITH_WATCHDOG, usual_host_name,
-};
+use tune::statement::Statement;
 
 fn kinds() -> impl TypedValueParser<Value = Template> {
     let values = Template::all().map(Template::name_and_help).map(|(name, help)| PossibleValue::new(name).help(help));
@@ -42,7 +39,8 @@ pub(crate) struct New {
     /// sanlock's io_timeout, in seconds; with LVM, lvmlockd's --sanlock-timeout. Not for a recipe
     #[arg(long, value_name = "SECONDS", default_value_t = 10, value_parser = crate::arguments::seconds::<u64>(3..=255))]
     io_timeout: u64,
-    /// Where to write the scenario; by default to standard output
+    /// Where to write the scenario; by default to standard output. Given a directory, such as leases/, write
+    /// cluster.toml and a file for each usual failure of --product
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
     #[command(flatten)]
@@ -84,8 +82,9 @@ fn names(text: &str, prefix: &str, counts: std::ops::RangeInclusive<usize>) -> R
     }
 }
 
-/// The one recipe that fits each cluster with VMs.
 const HOST_DIES: &str = "host-dies";
+/// The one recipe that is about multipath.
+const ENDLESS_QUEUE: &str = "endless-queue";
 
 /// The longest name of a host or a VM, in bytes.
 const NAME_MAX: usize = 47;
@@ -100,13 +99,31 @@ pub(super) fn run(arguments: &New, screen: &mut Screen) -> Result<u8, Misuse> {
         )));
     }
     let statement = statement(arguments)?;
-    let output = Destination::of(arguments.output.as_deref(), Content::Other, arguments.force)?;
-    let text = text(arguments, statement);
+    let directory = arguments.output.as_deref().filter(|path| folder::is_meant(path));
+    if let Some(directory) = directory.map(|it| it.display()) {
+        if statement.is_none() {
+            return Err(Misuse::new(format_args!(
+                "-o {directory}: expected --product and --storage for a directory, found none"
+            )));
+        }
+        // These are the defaults of the products.
+        if !matches!(arguments.kind, Template::Vm | Template::Lvm) {
+            let (found, _) = arguments.kind.name_and_help();
+            return Err(Misuse::new(format_args!(
+                "-o: expected a file for the kind {found}, found the directory {directory}"
+            )));
+        }
+    }
+    let text = fill::text(directory.map_or(arguments.kind.text(), |_| templates::INCLUDED), arguments, statement);
     let scenario = Scenario::parse("new", "the new scenario", &text)?;
     if scenario.vms.is_empty() && arguments.vms.is_some() {
         let (found, _) = arguments.kind.name_and_help();
         return Err(Misuse::new(format_args!("--vms: expected a kind with VMs, such as vm or cluster, found {found}")));
     }
+    if let Some(directory) = directory {
+        return folder::write(directory, &scenario, arguments.force, screen);
+    }
+    let output = Destination::of(arguments.output.as_deref(), Content::Other, arguments.force)?;
     let Some(output) = output else { return screen.say(&text).map(|()| 0) };
     output.write_text(&text)?;
     screen.prose(&format!(
@@ -122,118 +139,22 @@ pub(super) fn run(arguments: &New, screen: &mut Screen) -> Result<u8, Misuse> {
 
 /// Returns the cluster that the options state, if the kind can be about it. `None`: they state none.
 fn statement(arguments: &New) -> Result<Option<Statement>, Misuse> {
-    let implied = (arguments.kind == Template::Lvm).then_some(Product::Lvm);
+    let (kind, (found, _)) = (arguments.kind, arguments.kind.name_and_help());
+    let implied = if let [only] = kind.products() { Some(*only) } else { None };
     let Some(statement) = arguments.cluster.statement(implied, arguments.hosts.0.len())? else { return Ok(None) };
     let product = statement.site.product;
-    let (fits, expected) = match product {
-        Product::Lvm => (arguments.kind == Template::Lvm, "lvm"),
-        _ if arguments.kind.name_and_help().0 == HOST_DIES => return Ok(Some(statement)),
-        Product::OvirtHosted => {
-            (matches!(arguments.kind, Template::Vm | Template::Cluster), "vm, cluster or host-dies")
-        }
-        _ => (
-            matches!(arguments.kind, Template::Lease | Template::Vm | Template::Cluster),
-            "lease, vm, cluster or host-dies",
-        ),
-    };
-    if fits {
-        return Ok(Some(statement));
+    if !kind.products().contains(&product) {
+        let fitting =
+            Template::all().filter(|kind| kind.products().contains(&product)).map(|kind| kind.name_and_help().0);
+        let (product, expected) = (product.id(), fitting.collect::<Vec<_>>().join(", "));
+        return Err(Misuse::new(format_args!(
+            "--product {product}: expected one of the kinds {expected}, found {found}"
+        )));
     }
-    let (product, (found, _)) = (product.id(), arguments.kind.name_and_help());
-    Err(Misuse::new(format_args!("--product {product}: expected the kind {expected}, found {found}")))
-}
-
-/// Returns the tables that describe a stated cluster. `engine_host` runs the manager's VM, if there is one.
-fn tables_of(statement: &Statement, io_timeout: u64, engine_host: &str) -> String {
-    let wait = statement.usual_wait(&Setting::new(io_timeout as f64));
-    let mut text = statement.tables(&wait.keys()) + &statement.hosted_tables();
-    if statement.site.product == Product::OvirtHosted {
-        let name = toml_string(ENGINE);
-        text +=
-            &format!("[[resource]]\nname = {name}\n\n[[vm]]\nname = {name}\non = {engine_host}\nlease = {name}\n\n");
+    if found == ENDLESS_QUEUE && statement.is_on_nfs() {
+        return Err(Misuse::new(format_args!(
+            "--storage: expected iscsi or fc, because {found} is about multipath, found nfs"
+        )));
     }
-    text
-}
-
-fn usual_storage_of_lvm(io_timeout: u64) -> String {
-    format!(
-        "[[storage]]\n# How long multipath queues I/O without a path (5 s for each no_path_retry). A kill command must \
-         wait for that.\nfails_after = \"{}s\"\n\n",
-        2 * io_timeout
-    )
-}
-
-/// Returns the text of the scenario.
-fn text(arguments: &New, statement: Option<Statement>) -> String {
-    let New { kind, hosts, io_timeout, .. } = arguments;
-    let hosts = hosts.0.iter().map(|name| toml_string(name)).collect::<Vec<_>>();
-    let count = if *kind == Template::Cluster { hosts.len() } else { 1 };
-    let usual = || (1..=count).map(|number| format!("vm{number}")).collect();
-    let machines: Vec<String> = arguments.vms.clone().map_or_else(usual, |names| names.0);
-    let tables_of_machines = |before_lease: &str| {
-        let machine = |(name, host): (&String, &String)| {
-            let name = toml_string(name);
-            format!(
-                "[[resource]]\nname = {name}\n\n[[vm]]\nname = {name}\non = {host}\n{before_lease}lease = {name}\n\n"
-            )
-        };
-        machines.iter().zip(hosts.iter().cycle()).map(machine).collect()
-    };
-    // For a single lease, the other hosts come later, so that the first one gets it.
-    let late = if *kind == Template::Lease { "starts = \"40s..90s\"\n" } else { "" };
-    // The death of the hosted engine's host is the worst one.
-    let loses_engine =
-        kind.name_and_help().0 == HOST_DIES && statement.is_some_and(|it| it.site.product == Product::OvirtHosted);
-    let stated = statement.map(|statement| tables_of(&statement, *io_timeout, &hosts[usize::from(!loses_engine)]));
-    let has_manager = statement.is_none_or(|it| it.site.product != Product::Libvirt);
-    let has_vms = kind.text().contains("{machines");
-    let start_by_hand = |name: &String| {
-        let (name, first, second, at) = (toml_string(name), &hosts[0], &hosts[1], 60 + 6 * io_timeout);
-        format!(
-            "# Nothing else restarts the VM, so a person or a script does. The start waits until the lease has expired.\n\
-             [[event]]\nafter = \"vm-up\"\nof = {first}\nat = \"{at}s\"\nhost = {second}\ndo = \"start-vm\"\nvm = {name}\n\n"
-        )
-    };
-    let value = |word: &str| match word {
-        "no manager" => [NO_MANAGER, USUAL_ERROR_POLICY].concat(),
-        "host name" => usual_host_name(statement.map_or(has_vms, |stated| stated.is_ovirt())).to_owned(),
-        "watchdog" => statement.filter(|stated| !stated.is_ovirt()).map_or("", |_| WITH_WATCHDOG).to_owned(),
-        "no repair" => NO_GROUP_REPAIR.to_owned(),
-        "starts by hand" => machines.iter().step_by(hosts.len()).map(start_by_hand).collect(),
-        "profile" => statement.map_or(ProfileName::Sanlock385, |stated| stated.site.profile).id().to_owned(),
-        "stated cluster" => stated.clone().unwrap_or_default(),
-        "storage of lvm" => stated.clone().unwrap_or_else(|| usual_storage_of_lvm(*io_timeout)),
-        "time for a death" => if loses_engine { "1200" } else { "450" }.to_owned(),
-        "last start" => {
-            if loses_engine { "\nnth = 2  # The hosted engine starts first, on the same host." } else { "" }.to_owned()
-        }
-        "first" => hosts[0].clone(),
-        "second" => hosts[1].clone(),
-        "other hosts" => hosts[1..].iter().map(|host| format!("[[host]]\nlabel = {host}\n{late}\n")).collect(),
-        "others" => hosts[1..].join(", "),
-        "queue" => (2 * io_timeout).to_string(),
-        "machines" => tables_of_machines(""),
-        "machines without leases" => tables_of_machines("# remedy: "),
-        "how to try" => templates::HOW_TO_TRY.to_owned(),
-        "io_timeout" => io_timeout.to_string(),
-        "longer io_timeout" => (3 * io_timeout).min(255).to_string(),
-        "gives up" => (8 * io_timeout).to_string(),
-        "takeover" => (8 * io_timeout + 60).to_string(),
-        "outage" => (24 * io_timeout + 60).to_string(),
-        "duration" => (40 * io_timeout + 300).to_string(),
-        _ => unreachable!("the templates have no other words"),
-    };
-    // Every second piece was in braces. Values are never searched for braces, so names stay as they are.
-    let (mut text, mut is_written) = (String::new(), true);
-    for (index, piece) in kind.text().split(['{', '}']).enumerate() {
-        match (index % 2 == 1, piece) {
-            (true, "with manager") => is_written = has_manager,
-            (true, "without manager") => is_written = !has_manager,
-            (true, "end") => is_written = true,
-            _ if !is_written => {}
-            (true, word) => text += &value(word),
-            (false, plain) => text += plain,
-        }
-    }
-    text
+    Ok(Some(statement))
 }

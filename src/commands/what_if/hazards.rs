@@ -59,7 +59,11 @@ impl Work<'_> {
         if has_hasty_newcomers(self.scenario, self.profile) && longest > Some(longest_io_timeout(self.scenario)) {
             all.push(explain::settings::WAIT_AFTER_JOIN.to_owned());
         }
-        let price = longest.and_then(|it| Some((it, timeout_advice::fencing_price(self.scenario, it)?)));
+        // Advice names its own price.
+        let is_advised = |seconds| self.advice.iter().any(|it| it.io_timeout == seconds && self.is_safe(it));
+        let price = longest
+            .filter(|it| !is_advised(*it))
+            .and_then(|it| Some((it, timeout_advice::fencing_price(self.scenario, it)?)));
         all.extend(price.map(|(io_timeout, price)| format!("io_timeout {io_timeout} has a further price. {price}")));
         all
     }

@@ -61,15 +61,10 @@ pub(super) fn run(arguments: &Arguments, scenarios: &[Scenario], screen: &mut Sc
     Ok(if is_interrupted { 3 } else { 0 })
 }
 
-/// Drops the repetitions of a file, and names files by their paths where their names are equal.
+/// Drops the repetitions of a file.
 fn distinct(scenarios: &[Scenario]) -> Vec<Scenario> {
     let is_new = |(index, it): &(usize, &Scenario)| scenarios[..*index].iter().all(|earlier| earlier.file != it.file);
-    let named = |(_, it): (usize, &Scenario)| {
-        let is_ambiguous = scenarios::origin::is_own(it)
-            && scenarios.iter().any(|other| other.name == it.name && other.file != it.file);
-        Scenario { name: if is_ambiguous { it.file.clone() } else { it.name.clone() }, ..it.clone() }
-    };
-    scenarios.iter().enumerate().filter(is_new).map(named).collect()
+    scenarios.iter().enumerate().filter(is_new).map(|(_, it)| it.clone()).collect()
 }
 
 fn axes(arguments: &Arguments, scenarios: &[Scenario]) -> Result<Vec<Axis>, Misuse> {

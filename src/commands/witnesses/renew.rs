@@ -27,7 +27,7 @@ pub(super) fn run(
     let renewal = Renewal { seeds, jobs: arguments.jobs.number(), supervisor: &progress };
     let (mut changed, mut report) = (Vec::new(), String::new());
     for old in files {
-        let mut new = old.clone();
+        let mut stale = Vec::new();
         for profile in old.judged_profiles() {
             let baseline = renewal.measure(old, profile)?;
             let (status, line) = describe(&baseline, old, profile, &renewal);
@@ -38,23 +38,27 @@ pub(super) fn run(
                 return screen.lines(&format!("{line}No file was changed.\n")).map(|()| status);
             }
             report += &line;
-            new = baseline.applied_to(&new, profile)?.unwrap_or(new);
+            stale.extend((!matches!(baseline, Baseline::Current)).then_some((baseline, profile)));
         }
+        if stale.is_empty() {
+            continue;
+        }
+        if !Path::new(&old.file).is_file() {
+            return Err(Misuse::new(format_args!("{}: expected a file to renew, found none", old.file)));
+        }
+        changed.push((old, stale));
+    }
+    drop(progress);
+    let rewrites = changed.iter().map(|(old, stale)| Rewrite::new(old, |own| renewed(own, stale)));
+    let rewrites = rewrites.collect::<Result<Vec<_>, _>>()?;
+    for ((old, _), Rewrite { changed: new, .. }) in changed.iter().zip(&rewrites) {
         for (depth, name) in [(Depth::Quick, "quick"), (Depth::Deep, "deep")] {
-            if has_few_states(old, depth) && !has_few_states(&new, depth) && old.is_in_catalogue() {
+            if has_few_states(old, depth) && !has_few_states(new, depth) && old.is_in_catalogue() {
                 report +=
                     &format!("Warning: {} is now too large for a complete search in the {name} gate.\n", old.name);
             }
         }
-        if new.text != old.text {
-            if !Path::new(&new.file).is_file() {
-                return Err(Misuse::new(format_args!("{}: expected a file to renew, found none", new.file)));
-            }
-            changed.push((old, new.text));
-        }
     }
-    drop(progress);
-    let rewrites = changed.iter().map(|(old, text)| Rewrite::new(old, text)).collect::<Result<Vec<_>, _>>()?;
     rewrites.iter().try_for_each(Rewrite::write)?;
     screen.lines(&format!("Renewed {} of {}.\n{report}", changed.len(), counted(files.len() as u64, "file")))?;
     if !long.is_empty() {
@@ -62,6 +66,12 @@ pub(super) fn run(
         long.iter().try_for_each(|world| screen.lines(&format!("  leaselab expect {}\n", word(world))))?;
     }
     Ok(0)
+}
+
+fn renewed(file: &Scenario, baselines: &[(Baseline, ProfileName)]) -> Result<String, Misuse> {
+    baselines.iter().try_fold(file.text.clone(), |text, (baseline, profile)| {
+        baseline.written_into(&Scenario { text, ..file.clone() }, *profile)
+    })
 }
 
 /// Returns the exit status that a baseline calls for, and a line about it.

@@ -50,7 +50,7 @@ fn advice_states_that_leases_are_still_lost() {
 fn an_operator_can_follow_the_advice_in_the_product_of_the_file() {
     assert_has(&confirmed("outside", "libvirt-leave.toml --seed 0"), &["`virsh resume`"]);
     let text = confirmed("outside", "ovirt-nfs-options.toml --seed 0");
-    assert_has(&text, &["Timeout to 100 and Retransmissions to 8"]);
+    assert_has(&text, &["Set Timeout 100 in each domain", "set Retransmissions 8"]);
     assert_lacks(&text, "mount options");
     assert_has(&confirmed("outside", "nfs4-hard.toml --seed 0"), &["the host can still be reset"]);
     let folder = cases("causes-timers", "outside");

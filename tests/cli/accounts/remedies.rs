@@ -26,9 +26,14 @@ fn no_remedy_has_an_io_timeout_that_is_too_long_for_the_watchdog() {
         for (watchdog, is_safe) in [(30, false), (60, true)] {
             let file = outage(&format!("cluster = {{ hosts = 2, watchdog = {watchdog} }}"), event);
             let text = failure("newcomer", &file, "--profile sanlock_5_1");
-            let advised = text.split_once("`io_timeout = ").map(|(_, rest)| rest[..2].parse::<u32>().unwrap());
-            assert!(advised.map_or(!is_safe, |seconds| 2 * seconds < watchdog), "{text}");
-            assert!(is_safe || !text.contains("leaselab tune --") || text.contains("--watchdog 30"), "{text}");
+            let advised =
+                |key| text.split_once(&format!("`{key} = ")).map(|(_, rest)| rest[..2].parse::<u32>().unwrap());
+            assert_eq!(advised("watchdog_fire_timeout").is_none(), is_safe, "{text}");
+            assert!(
+                2 * advised("io_timeout").unwrap() < advised("watchdog_fire_timeout").unwrap_or(watchdog),
+                "{text}"
+            );
+            assert!(!text.contains("do not use an io_timeout"), "{text}");
         }
     }
 }
@@ -195,7 +200,10 @@ fn a_lease_is_advised_only_with_a_wait_that_ends_in_time() {
              event = [{{ at = '6min', host = 'A', do = 'power-loss' }}]\nexpect.max_downtime = '5min'\n"
         );
         std::fs::write(folder.join("my.toml"), text).unwrap();
-        assert_has(&run(&folder, "simulate my.toml --seed 0", 1), &[&format!("--set lease=true,{wait}"), ". Also set"]);
+        assert_has(
+            &run(&folder, "simulate my.toml --seed 0", 1),
+            &[&format!("--set lease=true,{wait}"), "without fencing. Set "],
+        );
     }
 }
 
@@ -229,9 +237,9 @@ fn the_advice_names_the_wait_of_each_storage_and_the_bug_of_each_release() {
     let settings =
         "storage = [{ no_path_retry = 'queue' }, { name = 'nas', kind = 'nfs', hard = true, io = 'threads' }]
         vm = [{ storage = 'nas' }]\nexpect.max_downtime = '5min'";
-    assert_has(&slow_failover("storages", settings, ""), &["a lease", "`no_path_retry = 16`", "Retransmissions to"]);
+    assert_has(&slow_failover("storages", settings, ""), &["a lease", "`no_path_retry 16`", "set Retransmissions"]);
     let settings = settings.replace("no_path_retry = 'queue'", "kind = 'nfs', soft = true, timeo = 600, retrans = 6");
-    assert_eq!(slow_failover("mounts", &settings, "").matches("Retransmissions to").count(), 1);
+    assert_eq!(slow_failover("mounts", &settings, "").matches("set Retransmissions").count(), 1);
     let settings = "host = [{}, { profile = 'sanlock_5_1' }, {}]\nvm = [{}]\nexpect.max_downtime = '5min'";
     assert_has(&slow_failover("releases", settings, ""), &["--set lease=true", "has just joined"]);
 }
@@ -241,7 +249,7 @@ fn the_advice_names_the_wait_of_each_storage_and_the_bug_of_each_release() {
 fn a_faster_failover_is_not_bought_with_new_harm() {
     let settings = "storage = [{ kind = 'nfs', hard = true, io = 'threads' }]\nvm = [{ lease = 'R1' }]
         expect.max_downtime = '140s'";
-    assert_has(&slow_failover("hard-mount", settings, ""), &["--set io_timeout=", "Retransmissions to"]);
+    assert_has(&slow_failover("hard-mount", settings, ""), &["--set io_timeout=", "set Retransmissions"]);
     let pinned = format!("host = [{}]", ["{ profile = 'sanlock_3_8_5' }"; 3].join(", "));
     for (limit, profile, hosts) in [(280, "sanlock_3_8_5", ""), (290, "sanlock_3_8_5", ""), (290, "hardened", &pinned)]
     {
@@ -274,7 +282,7 @@ fn a_long_scenario_gets_no_io_timeout_that_kills_in_other_seeds() {
         vm = [{ on = 'A', lease = 'R1' }]\nexpect.max_downtime = '190s'
         event = [{ at = '70s', host = 'A', do = 'reads-fail', lasts = '68s' },
                  { at = '6min', host = 'A', do = 'power-loss' }]";
-    assert_has(&failure("long-outage", file, ""), &["Set `io_timeout = 13`"]);
+    assert_has(&failure("long-outage", file, ""), &["Set `io_timeout = 12`", "outages of up to 70 s"]);
 }
 
 #[test]

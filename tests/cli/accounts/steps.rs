@@ -183,7 +183,7 @@ fn a_downtime_has_the_hang_the_kill_and_advice() {
 #[ignore = "slow"]
 fn the_terminal_names_only_the_tested_cause_of_a_rare_kill() {
     let text = unwrapped(&stdout(&leaselab("simulate ROOT/tests/data/new-user/filer.toml --seed 86")));
-    assert_in_order(&text, &["Why it happened. The NFS timeout", "--set fails_after=135s"]);
+    assert_in_order(&text, &["Why it happened. The NFS timeout", "--set fails_after=140s"]);
     // The file already has the io_timeout that `tune` would advise.
     assert!(!text.contains("leaselab tune"), "{text}");
 }

@@ -83,12 +83,16 @@ pub(crate) fn run(folder: &Path, arguments: &str) -> String {
     // A test must not depend on the settings of its computer.
     let local = arguments.replace("--etc /etc", "--etc node1/etc");
     let output = leaselab(folder, &local.replace(SANLOCK_5, &format!("'{}'", root().join(SANLOCK_5).display())));
-    // These are wrapped only on a terminal, as are the verdicts of a replay and of a gate. `status` imitates sanlock, and
+    // These are wrapped only on a terminal, as are the verdicts of a replay and of a gate, and its table.
+    // `status` imitates sanlock, and
     // `-` prints a file.
     let may_be_wide = arguments
         .split(' ')
         .any(|word| ["doctor", "list", "status", "--verbose", "--root-causes", "-"].contains(&word));
-    for line in output.lines().filter(|line| !may_be_wide && line.chars().count() > 80) {
+    let is_table_of_gate =
+        |paragraph: &&str| paragraph.starts_with("scenario ") && paragraph.contains("  split brains  ");
+    let lines = output.split("\n\n").filter(|paragraph| !is_table_of_gate(paragraph)).flat_map(str::lines);
+    for line in lines.filter(|line| !may_be_wide && line.chars().count() > 80) {
         let is_verdict =
             line.starts_with("found: ") || line.starts_with("RED after ") || crate::support::is_verdict_line(line);
         assert!(line.contains("leaselab ") || is_verdict, "leaselab {arguments}: too wide: {line}");

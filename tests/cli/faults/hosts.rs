@@ -162,7 +162,7 @@ fn the_fencing_policy_spares_a_dead_host_while_it_is_live() {
     std::fs::write(folder.join("patient.toml"), file.replace("180s", "300s")).unwrap();
     assert_has(
         &run(&folder, "simulate patient.toml --seeds 4", 1),
-        &["Set `HostStorageLeaseAliveCheckingInterval = 192`"],
+        &["Set `HostStorageLeaseAliveCheckingInterval=192` with engine-config"],
     );
     let fenced = |io_timeout: u64, interval: u64, profile| {
         let text = file.replace("io_timeout = 16", &format!("io_timeout = {io_timeout}"));
@@ -190,7 +190,7 @@ fn the_fencing_policy_spares_a_dead_host_while_it_is_live() {
 fn advice_names_what_it_does_to_fencing() {
     let folder = cases("policy-advice", "hosts");
     let text = run(&folder, "simulate policy-advice.toml --seeds 8", 1);
-    assert_has(&text, &["A dead host may not be fenced either", "HostStorageLeaseAliveCheckingInterval = 192"]);
+    assert_has(&text, &["also spares a dead host", "HostStorageLeaseAliveCheckingInterval=192"]);
     for command in ["tune --length 90s", "tune --length 90s --product ovirt --storage iscsi"] {
         assert_has(&run(&folder, command, 0), &["it then also spares a dead host"]);
     }

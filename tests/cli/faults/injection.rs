@@ -64,7 +64,9 @@ fn an_event_makes_the_storage_slow_for_a_while() {
 fn harm_is_traced_to_its_own_host_and_time() {
     let text = run(&desk("frozen-host"), "simulate my.toml --seed 0", 1);
     assert!(
-        text.contains("The freeze had lasted 59 seconds") && !text.contains("Host B") && !text.contains("tune"),
+        text.contains("The freeze had lasted 59 seconds")
+            && !text.contains("Host B")
+            && text.contains("happened. The watchdog timeout"),
         "{text}"
     );
     let text = run(&desk("refused-start"), "simulate my.toml --seed 20", 1);
@@ -79,7 +81,10 @@ fn harm_is_traced_to_its_own_host_and_time() {
     assert!(!text.contains("lost its storage"), "{text}");
     assert_has(&text, &["Its storage stayed slow", "`io_timeout = 26`"]);
     let text = run(&desk("reinstalled-host"), "simulate my.toml --seed 11", 1);
-    assert_has(&text, &["Why it happened. io_timeout is 10 s on host C", "Give all hosts `io_timeout = 19`"]);
+    assert_has(
+        &text,
+        &["Why it happened. io_timeout is 10 s on host C", "all hosts the same io_timeout. Set `io_timeout = 19`"],
+    );
     assert_has(
         &run(&desk("crashes"), "gate my.toml --quick --seeds 16..20", 1),
         &["no live host has owned it", "known bug", "No lease had a second owner"],

@@ -5,6 +5,8 @@ pub(crate) mod agrees_with_simulate;
 mod assumptions;
 mod baseline;
 pub(crate) mod catalogue;
+mod cluster_advice;
+mod clusters;
 mod generated_files;
 mod hard_cases;
 mod laws;

@@ -270,12 +270,12 @@ fn tune_recommends_from_an_assumption() {
             * For libvirt with <lease>, change the script or unit that joins at boot to
               `sanlock client add_lockspace -o 13`.
             Also match the storage timeouts to the io_timeout:
-            * For NFS, mount with `soft,timeo=130,retrans=7`. In oVirt, set Timeout 130 in
+            * For NFS, mount with `soft,timeo=133,retrans=7`. In oVirt, set Timeout 133 in
               each domain's Custom Connection Parameters, and set Retransmissions 7 in the
               same place. nfs(5) warns that `soft` can corrupt data silently. Use it only if
               the mount holds nothing but leases and VM disks with `cache='none'` and
               `error_policy='stop'`.
-            * For multipath, set `no_path_retry 20` under overrides, and set
+            * For multipath, set `no_path_retry 21` under overrides, and set
               `polling_interval 5` under defaults, in a file in /etc/multipath/conf.d. With
               `queue` or a no_path_retry above 23, hosts can be reset. But if hosts boot
               from the SAN, give that boot disk `no_path_retry queue` under multipaths.
@@ -362,9 +362,6 @@ fn what_if_compares_two_timeouts() {
             status 0
             With each setting, a VM was killed 20 times in 20 runs.
             io_timeout=10 has the shortest downtime.
-            io_timeout 51 has a further price. If oVirt skips fencing for a host with a live
-            lease, it then also spares a dead host, whose VMs without a lease stay down. So
-            set `HostStorageLeaseAliveCheckingInterval = 612`.
 
             The outage lasts 300 s. Each setting had 20 runs of vm-storage-loss with sanlock
             3.8.5.

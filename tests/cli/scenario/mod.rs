@@ -1,4 +1,6 @@
 //! Tests `scenario new` and `scenario import`.
 
+mod directories;
 mod import;
+mod include;
 pub(crate) mod recipes;

@@ -1,6 +1,8 @@
 //! Tests that each recipe does the harm that it states, and that its remedy removes that harm.
 
-use crate::support::{depth, folder, is_misuse, leaselab, leaselab_in, read, root, stdout, unwrapped, width};
+use crate::support::{
+    depth, folder, is_misuse, leaselab, leaselab_in, printed, read, root, sample, stdout, unwrapped, width,
+};
 
 /// Each recipe, with words of the headline as it is, and with its remedy. `None`: it has no remedy.
 pub(crate) const RECIPES: [(&str, &str, Option<&str>); 12] = [
@@ -44,6 +46,32 @@ fn each_recipe_does_its_harm_until_its_remedy_is_applied() {
             None => assert!(text.contains("# Remedy: None") && with_remedy(&text) == text, "{text}"),
         }
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_recipe_keeps_its_harm_and_its_remedy_with_each_of_its_products() {
+    let (folder, mut all) = (folder("recipes-of-products"), Vec::new());
+    for (name, _, left) in RECIPES {
+        let known = all.len();
+        for product in ["ovirt", "ovirt-hosted", "libvirt", "lvm"] {
+            for options in ["--storage iscsi", "--storage nfs", "--storage fc --release 5.1.1"] {
+                let written = leaselab(&format!("scenario new {name} --product {product} {options}"));
+                all.extend(written.status.success().then(|| (stdout(&written), left.is_some())));
+            }
+        }
+        assert!(all.len() > known, "{name} takes no product");
+    }
+    let mut wrong = Vec::new();
+    for (text, has_remedy) in sample(all, 9) {
+        let remedy = has_remedy.then(|| (with_remedy(&text), depth(2, 8), 0));
+        for (text, seeds, status) in [(text, 8, 1)].into_iter().chain(remedy) {
+            std::fs::write(folder.join("my.toml"), &text).expect("it can be written");
+            let done = leaselab_in(&folder, &format!("simulate my.toml --seeds {seeds} --quiet"));
+            wrong.extend((done.status.code() != Some(status)).then(|| format!("{}{text}", printed(&done))));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
 #[test]

@@ -165,7 +165,7 @@ fn a_dangerous_multipath_setting_is_the_headline() {
         ("--no-path-retry queue --io-timeout 20".to_owned(), "no_path_retry queue can reset hosts: lower it to 31 now"),
         (
             "ROOT/tests/data/samples/incident/node2.renewal --outages 1 --length 8s --no-path-retry 16".to_owned(),
-            "Lower no_path_retry to 8 before you set io_timeout 5",
+            "Lower no_path_retry to 9 before you set io_timeout 5",
         ),
     ] {
         let (status, text, page) = with_page("tune-multipath", &arguments);
@@ -190,7 +190,7 @@ fn the_current_io_timeout_can_be_stated() {
 fn each_product_gets_its_setting_and_a_limit_is_called_one() {
     let (_, text, page) = with_page("tune-products", "--length 88s --verbose");
     for part in
-        ["LVM and Incus", "--sanlock-timeout 15", "explain new-timeout", "no_path_retry 24", "no_path_retry above 25"]
+        ["LVM and Incus", "--sanlock-timeout 15", "explain new-timeout", "no_path_retry 25", "no_path_retry above 25"]
     {
         assert!(text.contains(part) && page.contains(part), "{part}: {text}");
     }

@@ -84,7 +84,7 @@ fn four_printed_commands_lead_to_a_red_and_a_green_gate() {
             let parts = if command.contains("--scenario") {
                 ["too long to survive", "a test that passes still reports"]
             } else {
-                ["`no_path_retry 25` under overrides", "`polling_interval 5` under defaults"]
+                ["`no_path_retry 26` under overrides", "`polling_interval 5` under defaults"]
             };
             for part in parts {
                 assert!(unwrapped(&text).contains(part), "{text}");
@@ -186,7 +186,7 @@ fn too_low_a_no_path_retry_is_named() {
             format!("defaults {{\n polling_interval {interval}\n}}\noverrides {{\n no_path_retry {retries}\n}}\n");
         std::fs::write(folder.join("multipath.conf"), text).expect("it can be written");
         let text = run(&folder, "doctor --etc .", status);
-        assert_eq!(text.contains(&format!("Set `no_path_retry {}`", 120 / interval)), status == 1, "{text}");
+        assert_eq!(text.contains(&format!("Set `no_path_retry {}`", 120 / interval + 1)), status == 1, "{text}");
     }
     let text = text_of("tune --length 75s --io-timeout 15 --no-path-retry 4");
     assert!(text.starts_with("With no_path_retry 4, I/O can fail") && text.contains("too low"), "{text}");

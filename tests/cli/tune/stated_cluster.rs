@@ -128,6 +128,8 @@ fn a_mount_outlasts_the_outages_that_the_leases_survive_and_ends_before_a_reset(
         let setting = Setting::new(f64::from(io_timeout));
         let seconds = Wait::Nfs(fitting_mount(&setting)).seconds();
         assert!((setting.survives().max(90.0)..=setting.longest_queue()).contains(&seconds), "{io_timeout}: {seconds}");
+        let queued = Wait::of_multipath(&setting).seconds();
+        assert_eq!(seconds.min(queued) > setting.lost_after(), (11..=18).contains(&io_timeout), "{io_timeout}");
     }
 }
 
@@ -136,7 +138,7 @@ fn the_quick_answer_says_what_it_has_assumed() {
     let folder = folder("stated-nothing");
     let text = run(&folder, "tune --length 90s --hosts 2 --scenario o.toml --verbose", 0);
     let has = [
-        "timeo=160,retrans=7",
+        "timeo=163,retrans=7",
         "with auto_disk_leases",
         "boot disk",
         "oVirt's developers have tested oVirt only with io_timeout 10",
@@ -202,7 +204,7 @@ fn half_a_statement_and_an_impossible_one_are_refused() {
     is_misuse("tune --length 90s --lvm --storage nfs", &["expected iscsi or fc"]);
     is_misuse("tune --length 90s --lvm --product ovirt --storage fc", &["expected --product lvm"]);
     is_misuse("tune --length 90s --product ovirt --storage nfs --no-path-retry 4", &["found nfs"]);
-    is_misuse("scenario new endless-queue --product ovirt --storage nfs", &["found endless-queue"]);
+    is_misuse("scenario new endless-queue --product ovirt --storage nfs", &["endless-queue is about multipath"]);
     assert!(leaselab("tune --length 90s --lvm").status.success());
 }
 

@@ -31,7 +31,7 @@ fn the_edge_is_the_advice_of_tune_and_each_bad_point_can_be_repeated() {
     assert_eq!(standings(&points), ["bad", "bad", "bad", "bad", "good", "good"]);
     assert_has(&run(&folder, "tune --length 100s", 0), &["Set io_timeout to 17"]);
     assert_eq!([&points[4]["runs"], &points[5]["runs"]], [100, 20]);
-    assert_eq!(points[4]["wait"], "no_path_retry=27");
+    assert_eq!(points[4]["wait"], "no_path_retry=28");
     for again in points.iter().filter_map(|point| point["again"].as_str()) {
         assert_has(&run(&folder, again.trim_start_matches("leaselab "), 1), &["I-UP"]);
     }
@@ -226,7 +226,7 @@ fn files_of_one_name_are_told_apart_and_none_runs_twice() {
         std::fs::copy(root().join(format!("tests/data/sweep/{file}.toml")), folder.join(name).join("x.toml")).unwrap();
     }
     let text = run(&folder, "what-if a b a/x.toml --sweep io_timeout=10,25 --seeds 1 --json s.json", 0);
-    assert_has(&text, &["a/x.toml needs 25, but b/x.toml needs 10"]);
+    assert_has(&text, &["a/x needs 25, but b/x needs 10"]);
     assert_eq!(json(&folder.join("s.json"))["files"].as_array().unwrap().len(), 2);
 }
 

@@ -14,6 +14,8 @@ mod incident;
 mod libvirt;
 mod ovirt;
 mod pool;
+#[doc(hidden)]
+pub mod usual;
 mod write;
 
 #[doc(hidden)]
@@ -164,6 +166,37 @@ pub fn import_with_hosts(
     stated: &[StatedOutage],
     anonymous: bool,
 ) -> Result<(Imported, Vec<LoggedHost>), NotImported> {
+    import_for(Purpose::Scenario, files, images, stated, anonymous)
+}
+
+/// Describes a running cluster like [`import_with_hosts`], but adds no failure, so that other files can include it.
+///
+/// # Errors
+///
+/// As for [`import`], or if the files show a failure.
+#[doc(hidden)]
+pub fn import_cluster(
+    files: &Collection,
+    images: &[Image],
+    stated: &[StatedOutage],
+    anonymous: bool,
+) -> Result<(Imported, Vec<LoggedHost>), NotImported> {
+    import_for(Purpose::Cluster, files, images, stated, anonymous)
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    Scenario,
+    Cluster,
+}
+
+fn import_for(
+    purpose: Purpose,
+    files: &Collection,
+    images: &[Image],
+    stated: &[StatedOutage],
+    anonymous: bool,
+) -> Result<(Imported, Vec<LoggedHost>), NotImported> {
     let damaged = files.files.iter().find_map(|file| Some((&file.name, file.damaged.as_ref()?)));
     if let Some((name, line)) = damaged {
         return Err(NotImported(format!("{name}:{line}")));
@@ -187,7 +220,16 @@ pub fn import_with_hosts(
     if anonymous {
         incident.anonymise();
     }
-    let mut text = write::scenario(&incident);
+    if purpose == Purpose::Cluster && !incident.failures.is_empty() {
+        let message = "expected the files of a running cluster for a directory, found a failure in them. Give -o a file to \
+                       repeat that failure, or leave out the logs";
+        return Err(NotImported(message.to_owned()));
+    }
+    if purpose == Purpose::Cluster {
+        // No event starts a VM, so that the manager also restarts it after a failure.
+        incident.claims.retain(|claim| incident.hosts[claim.host].processes[claim.process].vm.is_none());
+    }
+    let mut text = write::scenario(&incident, purpose);
     text.extend(not_simulated(&disk).map(|sentence| format!("\n# {sentence}\n")));
     text.extend(vm_settings_not_simulated(files).iter().map(|sentence| format!("\n# {sentence}\n")));
     // Check that the simulator accepts the scenario.

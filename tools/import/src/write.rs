@@ -9,6 +9,7 @@ mod lvm;
 mod ovirt;
 mod summary;
 
+use crate::Purpose;
 use crate::incident::{Between, Claim, Failure, FailureKind, Host, Incident, Process};
 use cluster::{write_areas, write_hosts, write_machines, write_pool};
 use events::{Anchor, write_events};
@@ -22,12 +23,12 @@ use tune::formulas::Setting;
 const LENGTH_MAX: f64 = 1_000_000.0;
 
 /// Returns the text of the scenario file.
-pub(crate) fn scenario(incident: &Incident) -> String {
-    let mut text = opening_comment(incident);
+pub(crate) fn scenario(incident: &Incident, purpose: Purpose) -> String {
+    let mut text = opening_comment(incident, purpose);
     write_incident_table(incident, &mut text);
     write_hosts(incident, &mut text);
-    write_areas(incident, &mut text);
-    write_machines(incident, &mut text);
+    write_areas(incident, purpose, &mut text);
+    write_machines(incident, purpose, &mut text);
     write_pool(incident, &mut text);
     // The events replace the random workload: it has no processes and no inquiries, and hosts join at once.
     let workload = "\n[workload]\nprocesses = 0\nrejoin = \"0s\"\ninquire = \"0s\"\n";
@@ -58,7 +59,7 @@ pub(crate) fn scenario(incident: &Incident) -> String {
     let waits = incident.failures.iter().filter_map(|failure| incident.hosts[failure.host].wait_for_old_name(failure));
     let last_event = last_event + waits.fold(0.0, f64::max);
     if let Some(layout) = &incident.layout {
-        ovirt::write_run(incident, layout, join, &mut text);
+        ovirt::write_run(incident, layout, join, purpose, &mut text);
     } else {
         let _ = write!(text, "\n[run]\nduration = \"{}s\"\nheal = false\n", (join + last_event + 10.0).ceil());
     }

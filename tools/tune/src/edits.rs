@@ -3,11 +3,24 @@
 
 use crate::formulas::POLLING_INTERVAL;
 use explain::settings::{self as table, Edit};
-use scenarios::Mount;
+use scenarios::{Mount, Product};
 
 /// Returns the io_timeout of vdsm, and the interval that vdsm recommends with it.
 pub fn of_vdsm(io_timeout: u64) -> [Edit; 2] {
     [table::VDSM_IO_TIMEOUT.to(io_timeout), table::VDSM_WATCHDOG_INTERVAL.to(2 * io_timeout)]
+}
+
+/// Returns where a product takes its io_timeout from. If that depends on its set-up, each edit has its condition, as the
+/// beginning of a sentence.
+pub fn of_io_timeout(product: Product, seconds: u64) -> Vec<(Option<&'static str>, Edit)> {
+    match product {
+        Product::Lvm => vec![(None, table::LVMLOCKD_IO_TIMEOUT.to(seconds))],
+        Product::Libvirt => vec![
+            (Some("With auto_disk_leases"), table::LIBVIRT_IO_TIMEOUT.to(seconds)),
+            (Some("With <lease> elements in the VMs' XML"), table::ADD_LOCKSPACE_IO_TIMEOUT.to(seconds)),
+        ],
+        _ => vec![(None, table::VDSM_IO_TIMEOUT.to(seconds))],
+    }
 }
 
 /// Returns `no_path_retry`, and the polling interval for which alone it is right.

@@ -8,6 +8,7 @@
 //! multipath queues I/O for `no_path_retry` checks of the paths; a client cannot be killed while its I/O is queued. All
 //! times are in seconds.
 
+use crate::evidence::USUAL_IO_TIMEOUT;
 use crate::length::Length;
 use serde::Serialize;
 
@@ -123,10 +124,21 @@ impl Setting {
         ((self.longest_queue() - NOTICED) / POLLING_INTERVAL).max(0.0) as u32
     }
 
-    /// Returns the `no_path_retry` to use with a polling `interval`. As vdsm recommends, multipath then queues I/O for
-    /// 8 io_timeouts, unless that is longer than [`Setting::longest_queue`].
+    /// Returns the `no_path_retry` to use with a polling `interval`. multipath then queues I/O until the leases have expired,
+    /// unless that is longer than [`Setting::longest_queue`]. An earlier error pauses a VM, which thereby escapes sanlock's
+    /// kill, and starts elsewhere much later.
+    ///
+    /// The default io_timeout keeps the value that vdsm ships and tests, which queues for exactly as long as the leases last.
     pub fn fitting_retries(&self, interval: f64) -> u32 {
-        (self.lost_after().min(self.longest_queue() - NOTICED) / interval).max(0.0) as u32
+        match self.io_timeout == USUAL_IO_TIMEOUT {
+            true => (self.lost_after().min(self.longest_queue() - NOTICED) / interval).max(0.0) as u32,
+            false => self.outlasting_retries(interval),
+        }
+    }
+
+    /// Returns the least `no_path_retry` that queues I/O for longer than the leases last, or else the largest safe one.
+    pub fn outlasting_retries(&self, interval: f64) -> u32 {
+        ((self.lost_after() / interval).floor() + 1.0).min((self.longest_queue() - NOTICED) / interval).max(0.0) as u32
     }
 
     /// Whether multipath lets I/O fail in an outage that the leases survive, although it could safely queue for longer.

@@ -5,7 +5,7 @@ use crate::wait::longest;
 use explain::weak_points::newcomer_needs_no_fault;
 use inputs::boot::USUAL_WATCHDOG;
 use scenarios::timeouts::{LockspaceTimeouts, timeouts};
-use scenarios::{Mount, ProfileName, Scenario, Settings, StorageKind};
+use scenarios::{HostPlan, Mount, ProfileName, Range, Scenario, Settings, StorageKind};
 
 /// The weak point by which a host that has just joined waits too briefly for an owner.
 const NEWCOMER: &str = "owner_io_timeout";
@@ -14,6 +14,10 @@ const NEWCOMER: &str = "owner_io_timeout";
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 #[non_exhaustive]
 pub enum Kind {
+    /// The hosts of a lockspace have different io_timeouts.
+    MixedIoTimeouts,
+    /// They have different watchdog timeouts.
+    MixedWatchdogs,
     /// The io_timeout is too long for sanlock 5.1.1.
     Newcomer,
     /// The same, after the upgrade that sanlock 3.8.5 needs for any watchdog timeout but the usual one.
@@ -72,6 +76,17 @@ fn of_lockspace(scenario: &Scenario, profile: ProfileName, own: LockspaceTimeout
     let mut all = Vec::new();
     let mut add = |kind, timeouts, is_endless| all.push(Hazard { kind, timeouts, is_endless });
 
+    let watchdog = |host: &HostPlan| host.watchdog.unwrap_or(Range::exactly(USUAL_WATCHDOG.into()));
+    if plan.format.has_timeout() && profile.is_sanlock() {
+        // Each host draws its own value from a range.
+        if !own.is_own && scenario.hosts.len() > 1 && own.io_timeout.low != own.io_timeout.high {
+            add(Kind::MixedIoTimeouts, quickest, false);
+        }
+        if scenario.hosts.iter().any(|host| watchdog(host) != watchdog(&scenario.hosts[0])) {
+            add(Kind::MixedWatchdogs, quickest, false);
+        }
+    }
+
     // lvmlockd does not wait for an owner.
     let waits_for_owner = group.is_none() && plan.format.has_timeout() && scenario.hosts.len() > 1;
     let is_fixed = scenario.behaviours.with.iter().any(|name| name == NEWCOMER);
@@ -118,7 +133,8 @@ impl Hazard {
         const OF_WAIT: [&str; 6] = ["io_timeout", "watchdog", "no_path_retry", "fails_after", "timeo", "retrans"];
         match self.kind {
             Kind::Newcomer | Kind::NewcomerAfterUpgrade => &["io_timeout", "watchdog"],
-            Kind::ShortWatchdog => &["watchdog"],
+            Kind::MixedIoTimeouts => &["io_timeout"],
+            Kind::ShortWatchdog | Kind::MixedWatchdogs => &["watchdog"],
             Kind::LongWait | Kind::LateWrite if self.is_endless => &OF_WAIT[2..],
             Kind::LongWait | Kind::LateWrite => &OF_WAIT,
             Kind::LongGrace => &["kill_grace", "watchdog"],
@@ -139,6 +155,7 @@ impl Hazard {
                 format!("Warning: {words}. I/O should fail within {:.0} s.", self.timeouts.longest_queue().floor())
             }
             Kind::ShortWatchdog => format!("Warning: with a timeout of {watchdog} s, {words}."),
+            Kind::MixedIoTimeouts | Kind::MixedWatchdogs => format!("Warning: {words}. Give all hosts the same."),
             Kind::LongGrace | Kind::AdoptionFails => format!("Warning: {words}."),
         }
     }
@@ -148,6 +165,8 @@ impl Kind {
     /// Says what can happen, as a clause.
     pub fn words(self) -> &'static str {
         match self {
+            Kind::MixedIoTimeouts => "two hosts with different io_timeouts can own one lease",
+            Kind::MixedWatchdogs => "two hosts with different watchdog timeouts can own one lease",
             Kind::Newcomer => "a host that joins can take the lease of a healthy host",
             Kind::NewcomerAfterUpgrade => {
                 "this needs a newer sanlock, and with 5.1.1 a host that joins can take the lease of a healthy host"

@@ -118,12 +118,19 @@ impl Trial {
         let second = first + 3.0 * spread + self.seen() + 30.0;
         let long = (slower.lost_after() + slower.watchdog + 60.0).max(LONG_OUTAGE);
         let last = default_label(self.hosts - 1);
+        // A volume does not pause, so `restart_within` has no counterpart there.
+        let never = match self.is_for_lvm && self.outlasts_outage() {
+            true => {
+                format!("never = [\"kill\", \"reset\", \"failed-write\"]\nfailed_writes_allowed_on = [\"{last}\"]\n")
+            }
+            false => "never = [\"kill\", \"reset\"]\n".to_owned(),
+        };
         let rest = format!(
             "{}{}\
              # No setting survives this outage. The host loses its leases, but must not be reset, as it is if I/O \
              waits too long.\n\
              [[event]]\nat = \"{second}s..{end}s\"\nhost = \"{last}\"\ndo = \"cut\"\nlasts = \"{long}s\"\n\n\
-             [expect]\nnever = [\"kill\", \"reset\"]\nkills_allowed_on = [\"{last}\"]\n",
+             [expect]\n{never}kills_allowed_on = [\"{last}\"]\n",
             self.clients(Aim::Gate),
             self.outage(),
             end = second + spread,
@@ -277,8 +284,7 @@ impl Trial {
                 "[manager]\n# With less, oVirt's manager moves the VMs off a host that reconnects later than others.\n";
             let _ = write!(text, "StorageDomainFailureTimeoutInMinutes = {minutes}\n\n");
         }
-        // With a very short watchdog, no wait can outlast the outage.
-        let forbids_errors = aim == Aim::Gate && self.advised.1.seconds() >= self.seen();
+        let forbids_errors = aim == Aim::Gate && self.outlasts_outage();
         if forbids_errors {
             text += "# With restart_within = \"0s\", a VM may wait for its storage, but no I/O error may pause it.\n";
         }
@@ -293,6 +299,11 @@ impl Trial {
             );
         }
         text
+    }
+
+    /// Whether the recommended wait does. With a very short watchdog, none can.
+    fn outlasts_outage(&self) -> bool {
+        self.advised.1.seconds() >= self.seen()
     }
 
     fn is_hosted(&self) -> bool {

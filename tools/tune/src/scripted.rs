@@ -7,7 +7,7 @@ use crate::evidence::Outage;
 use crate::formulas::Setting;
 use crate::wait::{Knob, Wait, fitting_mount};
 use model::lvm::LvmVerb;
-use scenarios::moments::{is_outage, length_of_cut};
+use scenarios::moments::{is_outage, length_of_cut, length_of_outage};
 use scenarios::timeouts::{io_timeouts, watchdogs};
 use scenarios::{Command, LvmOrder, Range, Scenario, ScriptedEvent, Settings, StorageKind};
 
@@ -66,7 +66,7 @@ pub fn outages(scenario: &Scenario) -> Vec<Outage> {
     let outage = |lasts: Range, ended: bool| Outage::lasting(seconds(lasts.low), ended.then(|| seconds(lasts.high)));
     let logged = &scenario.logged_outages;
     let scripted = cuts(scenario).map(|cut| {
-        let lasts = length_of_cut(scenario, cut);
+        let lasts = length_of_outage(scenario, cut);
         // Without an end, it lasts at least for the rest of the run.
         let rest = Range::exactly(scenario.run.duration.low.saturating_sub(cut.at.high));
         (lasts.unwrap_or(rest), lasts.is_some())

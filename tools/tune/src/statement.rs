@@ -4,7 +4,7 @@
 use crate::formulas::Setting;
 use crate::wait::{Wait, fitting_mount, longest};
 pub use inputs::exports::ENGINE;
-use scenarios::{Mount, Product, Site, Transport};
+use scenarios::{Mount, Product, Scenario, Site, Transport};
 
 /// The keys of `[manager]` for plain libvirt.
 pub const NO_MANAGER: &str = "# Plain libvirt has no manager: only events start a VM again, resume it, or rejoin a lockspace.\n\
@@ -30,6 +30,17 @@ pub const fn usual_host_name(is_ovirt: bool) -> &'static str {
     "# By default sanlock.conf lacks this, and 3.8.5 draws a new name at each start.\n\
      # Write true for 3.9.5.\n\
      our_host_name = false\n"
+}
+
+/// Returns the product that a file names, or else the one that its runs simulate. `None`: it has only plain processes.
+pub fn product_of(scenario: &Scenario) -> Option<Product> {
+    scenario.product().or(match () {
+        () if !scenario.lvm.is_empty() => Some(Product::Lvm),
+        () if scenario.vms.is_empty() => None,
+        () if scenario.hosted.is_some() => Some(Product::OvirtHosted),
+        () if scenario.has_manager() => Some(Product::Ovirt),
+        () => Some(Product::Libvirt),
+    })
 }
 
 /// The user's cluster.
@@ -76,7 +87,7 @@ impl Statement {
     }
 
     /// Returns the wait to recommend with some timeouts.
-    pub(crate) fn fitting_wait(&self, setting: &Setting) -> Wait {
+    pub fn fitting_wait(&self, setting: &Setting) -> Wait {
         if self.is_on_nfs() { Wait::Nfs(fitting_mount(setting)) } else { Wait::of_multipath(setting) }
     }
 

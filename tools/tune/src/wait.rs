@@ -11,6 +11,8 @@ use scenarios::{Mount, Range};
 const VERSION_4_WAIT: f64 = 90.0;
 /// A mount gives up so many seconds before the earliest reset, which leaves the VM time to end.
 const MARGIN: f64 = 10.0;
+/// sanlock has signalled the VMs so many seconds after their leases have expired.
+const EXPIRY: f64 = 2.0;
 
 /// The settings that decide the wait.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -28,13 +30,19 @@ pub(crate) fn longest(micros: Range) -> f64 {
 }
 
 /// Returns the mount that fits some timeouts. Its `timeo` is the io_timeout, as vdsm's documentation asks. It waits
-/// as long as the leases last, and for `VERSION_4_WAIT`, unless the watchdog could fire before.
+/// until the leases have expired, and for `VERSION_4_WAIT`, unless the watchdog could fire before. If a whole further
+/// attempt is too long for that, `timeo` is a little longer.
 pub fn fitting_mount(setting: &Setting) -> Mount {
     let with = |retrans| Mount::soft(10 * setting.io_timeout as u32, retrans);
     let ends_in_time =
         |mount: &Mount| mount.fails_after().is_some_and(|after| longest(after) <= setting.longest_queue() - MARGIN);
-    let attempts = (setting.lost_after().max(VERSION_4_WAIT) / setting.io_timeout).ceil() as u32;
-    (1..attempts).rev().map(with).find(ends_in_time).unwrap_or(with(1))
+    let attempts = ((setting.lost_after() + EXPIRY).max(VERSION_4_WAIT) / setting.io_timeout).ceil() as u32;
+    let mount = (1..attempts).rev().map(with).find(ends_in_time).unwrap_or(with(1));
+    let stretched = Mount::soft(
+        (10.0 * (setting.lost_after() + EXPIRY) / f64::from(mount.retrans + 1)).ceil() as u32,
+        mount.retrans,
+    );
+    if stretched.timeo > mount.timeo && ends_in_time(&stretched) { stretched } else { mount }
 }
 
 impl Wait {

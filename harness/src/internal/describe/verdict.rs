@@ -168,8 +168,11 @@ impl GateCheck<'_> {
 
     /// Describes a wrong verdict, with the steps of its run and the command that repeats it.
     pub fn failure(&self, go_on: GoOn<'_>) -> String {
-        let account = if self.is_stale() { None } else { self.account(go_on) };
-        self.layout(account, false, go_on).to_string()
+        self.layout_of_failure(go_on).to_string()
+    }
+
+    pub fn layout_of_failure(&self, go_on: GoOn<'_>) -> Layout {
+        self.layout(if self.is_stale() { None } else { self.account(go_on) }, false, go_on)
     }
 
     /// Lays a wrong verdict out, with the `account` of its run or of a shorter one.

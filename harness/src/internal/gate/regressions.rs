@@ -3,7 +3,7 @@
 use super::checked::GateCheck;
 use crate::internal::campaigns::{Judged, Subject};
 use crate::internal::describe::run::refresh_story;
-use crate::internal::input::selection::{files_in, is_scenario_file};
+use crate::internal::input::selection::{files_in, files_of, is_scenario_file};
 use crate::internal::input::{folders, reads, traces};
 use crate::internal::misuse::Misuse;
 use crate::internal::retest;
@@ -71,11 +71,18 @@ impl Inputs {
         self.warnings.iter().cloned().chain(folders::warning(&self.unused_files)).collect()
     }
 
+    /// Counts the files that these scenarios include as used.
+    pub fn note_includes(&mut self, scenarios: &[Scenario]) {
+        let used = files_of(scenarios).iter().filter_map(|file| reads::identity(file)).collect::<Vec<_>>();
+        self.unused_files.retain(|file| reads::identity(file).is_none_or(|it| !used.contains(&it)));
+    }
+
     /// Counts the scenario files of the given folders as unused, unless they are among the `simulated` ones.
     pub fn note_worlds(&mut self, simulated: &[Scenario]) -> Result<(), Misuse> {
+        let used = files_of(simulated);
         for folder in self.scenarios.iter().map(Path::new).filter(|path| path.is_dir()) {
             let mut files = files_in(folder, is_scenario_file)?;
-            files.retain(|file| simulated.iter().all(|scenario| !Path::new(&scenario.file).ends_with(file)));
+            files.retain(|file| used.iter().all(|it| reads::identity(it) != reads::identity(file)));
             self.unused_files.splice(..0, files);
         }
         Ok(())

@@ -4,18 +4,18 @@
 //! The *catalogue* is the set of built-in scenarios. A *story* is a scenario to simulate, as opposed to one whose
 //! states are searched. The canary is built in, too, but outside the catalogue.
 
+use super::files::{self, Included};
 use super::templates::Template;
-use super::{folders, reads};
+use super::{folders, names, reads};
 use crate::internal::canary;
 use crate::internal::misuse::{Misuse, plain};
 use inputs::Source;
 use lease_core::printable::quoted;
+use scenarios::include::{self, inclusion};
 use scenarios::origin::is_own;
 use scenarios::{Scenario, catalogue, generated_named, nearest, scenario_names, sequences, world_names, worlds};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-
-/// The size of the largest scenario file, in bytes. The most events, leases and machines need about a quarter of it.
-const SCENARIO_MAX: usize = 32 << 20;
 
 /// The name of a scenario that has no file.
 const PIPED: &str = "standard-input";
@@ -63,14 +63,22 @@ pub(crate) fn require_profile(scenario: &Scenario, profile: scenarios::ProfileNa
 /// Returns a line for each possible mistake in the files of these scenarios.
 pub fn remarks(scenarios: &[Scenario]) -> impl Iterator<Item = String> {
     let of_files = scenarios.iter().filter(|scenario| !scenario.remarks.is_empty() && is_own(scenario));
-    of_files.flat_map(|scenario| &scenario.remarks).map(|remark| Misuse::new(remark).to_string())
+    let lines = of_files.flat_map(|scenario| &scenario.remarks).map(|remark| Misuse::new(remark).to_string());
+    // Several files can include the one that a remark is about.
+    let mut known = BTreeSet::new();
+    lines.filter(move |line| known.insert(line.clone()))
 }
 
 /// Returns the warning about what the folders among `words` have apart from these scenarios.
 pub fn left_out(words: &[String], scenarios: &[Scenario]) -> Option<String> {
     let paths = words.iter().filter(|word| Path::new(word).is_dir() && Scenario::named(word).is_none());
-    let used = scenarios.iter().map(|scenario| PathBuf::from(&scenario.file)).collect::<Vec<_>>();
-    folders::warning(&folders::unused(paths.map(PathBuf::from), &used))
+    folders::warning(&folders::unused(paths.map(PathBuf::from), &files_of(scenarios)))
+}
+
+/// Returns the files of these scenarios, and those that they include.
+pub(crate) fn files_of(scenarios: &[Scenario]) -> Vec<PathBuf> {
+    let included = scenarios.iter().filter_map(|scenario| Some(inclusion(scenario)?.file.clone()));
+    scenarios.iter().map(|scenario| PathBuf::from(&scenario.file)).chain(included).collect()
 }
 
 /// Returns the scenarios for these words, in the same order. A folder stands for all scenarios in it that the verb
@@ -83,54 +91,63 @@ pub fn read(words: &[String], kind: Kind) -> Result<Vec<Scenario>, Misuse> {
             Kind::Worlds => worlds().into_iter().filter(is_short).collect(),
         });
     }
-    let mut found = Vec::new();
-    for word in words {
-        let path = Path::new(word);
-        // A name of the catalogue wins over a file of the same name. The names of the canary, of generated scenarios
-        // and of sequences do not.
-        if let Some(scenario) = Scenario::named(word) {
-            found.push(kind.require(scenario)?);
-        } else if word == canary::NAME && !path.exists() {
-            found.push(kind.require(canary::scenario())?);
-        } else if let Some(scenario) = made_from_name(word).filter(|_| !path.exists()) {
-            found.push(kind.require(scenario)?);
-        } else if path.is_dir() {
-            let folder = load_folder(path)?.into_iter().filter(|scenario| kind.accepts(scenario)).collect::<Vec<_>>();
-            if folder.is_empty() {
-                let (part, hint) = if kind == Kind::Worlds {
-                    ("with", ". --derive-worlds searches the others")
-                } else {
-                    ("without", "")
-                };
-                return Err(Misuse::new(format_args!(
-                    "{word}: expected scenarios {part} a [check] part, found none{hint}"
-                )));
-            }
-            found.extend(folder);
-        } else if path.exists() || word == "-" {
-            found.push(kind.require(load_file(path)?)?);
-        } else if let Some(file) = Some(PathBuf::from(format!("{word}.toml"))).filter(|file| file.is_file()) {
-            // Results name a scenario without the extension of its file.
-            reads::note(&file);
-            found.push(kind.require(load_file(&file)?)?);
-        } else if let family @ [_, ..] = &family_of_worlds(word)[..]
-            && kind != Kind::Stories
-        {
-            found.extend_from_slice(family);
-        } else if Template::named(word).is_some() {
+    Ok(read_each(words, |_| kind)?.concat())
+}
+
+/// Returns what [`read`] does, for each word apart. A file that another one includes is no scenario of its own.
+pub fn read_each(words: &[String], kind_of: impl Fn(&str) -> Kind) -> Result<Vec<Vec<Scenario>>, Misuse> {
+    let included = Included::by(words);
+    let mut found =
+        words.iter().map(|word| read_word(word, kind_of(word), &included)).collect::<Result<Vec<_>, _>>()?;
+    names::tell_apart(found.iter_mut().flatten().collect());
+    Ok(found)
+}
+
+fn read_word(word: &str, kind: Kind, included: &Included) -> Result<Vec<Scenario>, Misuse> {
+    let (path, one) = (Path::new(word), |scenario| kind.require(scenario).map(|it| vec![it]));
+    let of_file = |file: &Path| if included.has(file) { Ok(Vec::new()) } else { one(load_file(file)?) };
+    // A name of the catalogue wins over a file of the same name. The names of the canary, of generated scenarios and of
+    // sequences do not.
+    if let Some(scenario) = Scenario::named(word) {
+        one(scenario)
+    } else if word == canary::NAME && !path.exists() {
+        one(canary::scenario())
+    } else if let Some(scenario) = made_from_name(word).filter(|_| !path.exists()) {
+        one(scenario)
+    } else if path.is_dir() {
+        let mut folder = load_folder(path, included)?;
+        let has_only_included = folder.is_empty();
+        folder.retain(|scenario| kind.accepts(scenario));
+        if folder.is_empty() && !has_only_included {
+            let (part, hint) =
+                if kind == Kind::Worlds { ("with", ". --derive-worlds searches the others") } else { ("without", "") };
             return Err(Misuse::new(format_args!(
-                "{word} is a template, from which you first write a scenario file: `leaselab scenario new {word} -o \
-                 {word}.toml`. Then use that file, as in `leaselab simulate {word}.toml`."
-            )));
-        } else {
-            let near = did_you_mean(word);
-            return Err(Misuse::new(format_args!(
-                "{word}: expected a scenario file, a directory or a built-in scenario (`leaselab list` names them), \
-                 found none{near}"
+                "{word}: expected scenarios {part} a [check] part, found none{hint}"
             )));
         }
+        Ok(folder)
+    } else if path.exists() || word == "-" {
+        of_file(path)
+    } else if let Some(file) = Some(PathBuf::from(format!("{word}.toml"))).filter(|file| file.is_file()) {
+        // Results name a scenario without the extension of its file.
+        reads::note(&file);
+        of_file(&file)
+    } else if let family @ [_, ..] = &family_of_worlds(word)[..]
+        && kind != Kind::Stories
+    {
+        Ok(family.to_vec())
+    } else if Template::named(word).is_some() {
+        Err(Misuse::new(format_args!(
+            "{word} is a template, from which you first write a scenario file: `leaselab scenario new {word} -o \
+             {word}.toml`. Then use that file, as in `leaselab simulate {word}.toml`."
+        )))
+    } else {
+        let near = did_you_mean(word);
+        Err(Misuse::new(format_args!(
+            "{word}: expected a scenario file, a directory or a built-in scenario (`leaselab list` names them), found \
+             none{near}"
+        )))
     }
-    Ok(found)
 }
 
 /// Returns the short worlds whose names begin with `check-WORD-`.
@@ -152,13 +169,13 @@ pub fn did_you_mean(word: &str) -> String {
 
 /// Reads all `*.toml` files in a folder as scenarios, in the order of their names. Fails if there is none. Notes the
 /// files as inputs, so that no output overwrites them.
-fn load_folder(path: &Path) -> Result<Vec<Scenario>, Misuse> {
+fn load_folder(path: &Path, included: &Included) -> Result<Vec<Scenario>, Misuse> {
     let files = files_in(path, is_scenario_file)?;
     if files.is_empty() {
         return Err(Misuse::new(format_args!("{}: expected scenario files (*.toml), found none", path.display())));
     }
     files.iter().for_each(|file| reads::note(file));
-    files.iter().map(|file| load_file(file)).collect()
+    files.iter().filter(|file| !included.has(file)).map(|file| load_file(file)).collect()
 }
 
 pub fn is_scenario_file(path: &Path) -> bool {
@@ -178,12 +195,18 @@ pub(crate) fn files_in(path: &Path, is_wanted: fn(&Path) -> bool) -> Result<Vec<
 
 /// Reads a scenario file; `-` is standard input.
 pub fn load_file(path: &Path) -> Result<Scenario, Misuse> {
+    parse_file(path, &files::read_text(path)?)
+}
+
+/// Returns the scenario that the file at `path` has with this `text`.
+pub fn parse_file(path: &Path, text: &str) -> Result<Scenario, Misuse> {
     let source = Source::file(path, None);
-    // Only many tables, such as `[[event]]`, make a scenario large.
-    let may_be_large = |text: &str| text.len() < SCENARIO_MAX && text.contains("[[");
-    let text = source.read_document("a scenario", may_be_large).map_err(Misuse::new)?;
-    let stem = source.path().and_then(Path::file_stem).map(|stem| stem.to_string_lossy().into_owned());
-    let mut scenario = Scenario::parse(&stem.unwrap_or_else(|| PIPED.to_owned()), &source.name, &text)?;
+    let mut scenario = match source.path().zip(path.file_stem()) {
+        Some((path, stem)) => {
+            include::parse_file(&stem.to_string_lossy(), (path, &source.name), text, files::read_included)?
+        }
+        None => Scenario::parse(PIPED, &source.name, text)?,
+    };
     // The path of a user's file must differ from that of a built-in one, which a part of a campaign stores.
     if is_own(&scenario) && Scenario::named(&scenario.name).is_some_and(|known| known.file == scenario.file) {
         scenario.file.insert_str(0, "./");

@@ -3,6 +3,11 @@
 //! Each recipe opens with paragraphs of comments: its title, harm, remedy and evidence. Recipes are not in the catalogue,
 //! because each fails its gate until the remedy is applied.
 
+use scenarios::Product;
+
+/// The description of a cluster, which the files of its usual failures include.
+pub const INCLUDED: &str = include_str!("templates/included.toml");
+
 /// What a new scenario is about.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Template {
@@ -36,6 +41,16 @@ impl Template {
         }
     }
 
+    /// Returns the products that it can be about.
+    pub fn products(self) -> &'static [Product] {
+        match self {
+            Template::Lease => &[Product::Ovirt, Product::Libvirt],
+            Template::Vm | Template::Cluster => WITH_VMS,
+            Template::Lvm => LVM,
+            Template::Recipe(recipe) => recipe.products,
+        }
+    }
+
     pub fn text(self) -> &'static str {
         match self {
             Template::Lease => include_str!("templates/lease.toml"),
@@ -51,27 +66,36 @@ impl Template {
 pub struct Recipe {
     pub name: &'static str,
     pub template: &'static str,
+    products: &'static [Product],
 }
 
+const OVIRT: &[Product] = &[Product::Ovirt, Product::OvirtHosted];
+const WITH_VMS: &[Product] = &[Product::Ovirt, Product::OvirtHosted, Product::Libvirt];
+const LVM: &[Product] = &[Product::Lvm];
+
 macro_rules! recipes {
-    ($($name:literal,)*) => {
-        &[$(Recipe { name: $name, template: include_str!(concat!("templates/recipes/", $name, ".toml")) }),*]
+    ($($name:literal: $products:expr,)*) => {
+        &[$(Recipe {
+            name: $name,
+            template: include_str!(concat!("templates/recipes/", $name, ".toml")),
+            products: $products,
+        }),*]
     };
 }
 
 pub const RECIPES: &[Recipe] = recipes![
-    "controller-failover",
-    "migration-in-outage",
-    "management-network-lost",
-    "wrong-confirmation",
-    "endless-queue",
-    "host-dies",
-    "package-upgrade",
-    "lvm-controller-failover",
-    "lvm-paths-lost",
-    "lvm-watchdog-off",
-    "lvm-rolling-reboot",
-    "incus-healing",
+    "controller-failover": WITH_VMS,
+    "migration-in-outage": OVIRT,
+    "management-network-lost": OVIRT,
+    "wrong-confirmation": OVIRT,
+    "endless-queue": WITH_VMS,
+    "host-dies": WITH_VMS,
+    "package-upgrade": LVM,
+    "lvm-controller-failover": LVM,
+    "lvm-paths-lost": LVM,
+    "lvm-watchdog-off": LVM,
+    "lvm-rolling-reboot": LVM,
+    "incus-healing": LVM,
 ];
 
 /// The io_timeout, in seconds, for which the recipes state their harms and remedies.

@@ -1,13 +1,13 @@
 //! The changes that keep a second owner out: leases, and a watchdog that works.
 
 use super::waits::Wait;
-use super::{Change, Proposal, Proposals, Setter};
-use crate::cause::{Cause, Culprit, Key};
+use super::{Item, Proposal, Proposals};
+use crate::cause::Key;
 use crate::hosts::Setting;
 use model::history::Property;
 use model::setup::Device;
 use scenarios::cause::Changed;
-use scenarios::{ProfileName, Scenario, Settings};
+use scenarios::{ProfileName, Scenario};
 
 pub(super) const GIVE_A_LEASE: &str = "Give the VM a lease";
 
@@ -32,16 +32,16 @@ impl Proposals<'_> {
             ),
             _ => return,
         };
-        let mut setter = Setter { title, ..Setter::new(Key::Lease, "lease=true".to_owned(), cause, text) };
+        let mut item = Item { title, ..Item::new(Key::Lease, "lease=true".to_owned(), cause, text) };
         if !is_unused {
-            return self.add(setter);
+            return self.add(item);
         }
-        let with_leases = setter.settings.parse::<Settings>().and_then(|it| self.scenario.to_judge_with(&it));
+        let with_leases = self.scenario.to_judge_with(&std::mem::take(&mut item.settings));
         let scenario = with_leases.ok().filter(|_| self.lacks_lease()).unwrap_or_else(|| self.scenario.clone());
-        if let Some(wait) = Wait::fitting(&scenario).filter(|wait| wait.was_longer) {
-            setter.order += &format!(" Also set {}.", wait.words);
+        if let Some(wait) = Wait::fitting(&scenario, &|_| true).filter(|wait| wait.was_longer) {
+            item.order += &format!(" {}", wait.order);
         }
-        self.add_made(scenario, ProfileName::Hardened, setter);
+        self.add_made(scenario, ProfileName::Hardened, item);
     }
 
     /// Adds a watchdog that is used, and that fires on time.
@@ -53,8 +53,8 @@ impl Proposals<'_> {
             let cause = "sanlock runs without a watchdog, so nothing stops a host whose leases expire.";
             let order = "Give each host a watchdog device, run wdmd (sanlock's watchdog daemon), and start sanlock with \
                          `-w 1`, not `-w 0`. Change that with a reboot of the host.";
-            let setter = Setter::new(Key::UseWatchdog, String::new(), cause, order);
-            self.add_made(scenario, self.head.profile, Setter { title: "Run sanlock with a watchdog", ..setter });
+            let item = Item::new(Key::UseWatchdog, String::new(), cause, order);
+            self.add_made(scenario, self.head.profile, Item { title: "Run sanlock with a watchdog", ..item });
         }
         if self.any_host(|host| host.device != Device::Exact) {
             let mut scenario = self.scenario.clone();
@@ -62,24 +62,14 @@ impl Proposals<'_> {
             let values = self.values(Setting::WatchdogTimeout);
             let cause = format!("A watchdog device does not reset its host on time: {values}.");
             let order = "Use a watchdog device that resets its host on time.";
-            self.add_made(scenario, self.head.profile, Setter::new(Key::Device, String::new(), cause, order));
+            self.add_made(scenario, self.head.profile, Item::new(Key::Device, String::new(), cause, order));
         }
     }
 
     /// Adds a change that `--set` cannot make. `words` only describe it.
-    fn add_made(&mut self, scenario: Scenario, profile: ProfileName, words: Setter) {
+    fn add_made(&mut self, scenario: Scenario, profile: ProfileName, words: Item) {
         let mut changed = Changed::to(scenario, self.head);
         changed.profile = profile;
-        let cause = Cause::new(Culprit::Setting(words.key), words.cause);
-        let change = Change {
-            changed,
-            settings: None,
-            title: words.title,
-            text: words.order,
-            cause,
-            parts: Vec::new(),
-            sign: None,
-        };
-        self.ladders.push(vec![Proposal::Made(Box::new(change))]);
+        self.ladders.push(vec![Proposal::Made(Box::new((changed, words)))]);
     }
 }

@@ -1,12 +1,13 @@
 //! The changes of LVM's options, of VMs, and of their manager.
 
 use super::guards::GIVE_A_LEASE;
-use super::{Proposals, Setter};
+use super::{Item, Proposals};
 use crate::cause::Key;
 use explain::procedures::ENABLE_ADOPTION;
+use explain::settings::ENGINE_LIVE_LEASE;
 use model::manager::PowerManagement;
 use scenarios::language::Missing;
-use scenarios::{Product, ProfileName, Resume};
+use scenarios::{ProfileName, Resume, Scenario};
 use tune::advice::{POLICY_INTERVAL, policy_interval};
 use tune::scripted::slowest;
 
@@ -28,6 +29,20 @@ const TIMERS: [(&str, &[u64], &str); 7] = [
     ("TimeoutToResetVdsInSeconds", &[30, 15], "The manager then fences a host after a shorter network outage."),
     ("TimeoutToResetVdsInSeconds", &[120, 180, 300], "The VMs of a dead host then start later."),
 ];
+
+/// Returns the interval with which the fencing policy spares no dead host. `None`: the scenario has it, or no such policy.
+pub(super) fn policy_interval_for(scenario: &Scenario) -> Option<Item> {
+    let (manager, interval) = (&scenario.manager, policy_interval(slowest(scenario).io_timeout as u32));
+    let asks_early = manager.settings.renewed < u64::from(interval) * 1_000_000;
+    let has_policy = manager.skips_renewing && manager.power_management != PowerManagement::None;
+    (super::has_ovirt(scenario) && has_policy && asks_early).then(|| {
+        let order =
+            format!("{}, or the fencing policy also spares a dead host.", ENGINE_LIVE_LEASE.to(interval).sentence());
+        Item::following(Key::PolicyInterval, format!("{POLICY_INTERVAL}={interval}"), order)
+            .costs("Each fencing then begins later.")
+    })
+}
+
 impl Proposals<'_> {
     pub(super) fn add_resume(&mut self) {
         if self.scenario.vms.iter().any(|vm| vm.lease.is_none() && vm.resume != Resume::Auto) {
@@ -39,7 +54,7 @@ impl Proposals<'_> {
                 }
             };
             let cost = "Without a lease, that is safe only if nobody starts the paused VM on another host.";
-            self.add(Setter::new(Key::Resume, "resume=auto".to_owned(), cause, order).costs(cost));
+            self.add(Item::new(Key::Resume, "resume=auto".to_owned(), cause, order).costs(cost));
         }
     }
 
@@ -48,20 +63,20 @@ impl Proposals<'_> {
         if lvm.groups.iter().any(|group| group.kill_command.is_none()) {
             let cause = "LVM has no kill command, a script that makes the volumes unwritable when their host loses its \
                 locks. Without one, only a reset by the watchdog stops the writes.";
-            let order = "Set a kill command on each host; `leaselab explain kill-command` has the steps. In the \
-                scenario file, set `kill_command = true`.";
-            self.add(Setter::new(Key::KillCommand, "kill_command=true".to_owned(), cause, order));
+            let order = "Set a kill command, `lvmlockctl_kill_command` in lvm.conf; `leaselab explain kill-command` has \
+                the steps. In the scenario file, set `kill_command = true`.";
+            self.add(Item::new(Key::KillCommand, "kill_command=true".to_owned(), cause, order));
         }
         let is_fenced = lvm.groups.iter().any(|group| group.persist);
         if lvm.groups.iter().any(|group| !group.adopt) && !is_fenced && !lvm.release.hangs_in_adoption() {
             let cause = "A new lvmlockd does not adopt the locks of the one that was killed.";
             let order = format!("Let lvmlockd adopt its locks (`adopt = true`). {}", ENABLE_ADOPTION.reference());
-            self.add(Setter::new(Key::Adopt, "adopt=true".to_owned(), cause, order).costs(ENABLE_ADOPTION.caution));
+            self.add(Item::new(Key::Adopt, "adopt=true".to_owned(), cause, order).costs(ENABLE_ADOPTION.caution));
         }
         if lvm.groups.iter().any(|group| group.adopt) && !is_fenced && lvm.release.hangs_in_adoption() {
             let (own, latest) = (lvm.release, model::lvm::LvmRelease::default());
             let cause = format!("In LVM {own}, lvmlockd hangs when it adopts its locks.");
-            self.add(Setter::new(Key::LvmRelease, format!("lvm={latest}"), cause, format!("Upgrade LVM to {latest}.")));
+            self.add(Item::new(Key::LvmRelease, format!("lvm={latest}"), cause, format!("Upgrade LVM to {latest}.")));
         }
         if !is_fenced && self.scenario.lockspaces.iter().any(|lockspace| !lockspace.format.has_timeout()) {
             let cause =
@@ -69,7 +84,7 @@ impl Proposals<'_> {
             let cost = "A host that cannot renew its leases then loses them. Change the kind of lease only while no host \
                 uses it.";
             let order = "Use leases with a timeout (`timeout = true`).";
-            self.add(Setter::new(Key::LockArgs, "timeout=true".to_owned(), cause, order).costs(cost));
+            self.add(Item::new(Key::LockArgs, "timeout=true".to_owned(), cause, order).costs(cost));
         }
     }
 
@@ -80,8 +95,8 @@ impl Proposals<'_> {
             let cause =
                 "Hosts do not fence each other, so a standby must wait until the locks of a failed host expire.";
             let order = "Let hosts fence each other by persistent reservations (`lock_args = \"persist\"`).";
-            let setter = Setter::new(Key::LockArgs, "lock_args=persist".to_owned(), cause, order);
-            self.add(setter.costs(tune::lvm::fencing_caution()));
+            let item = Item::new(Key::LockArgs, "lock_args=persist".to_owned(), cause, order);
+            self.add(item.costs(tune::lvm::fencing_caution()));
         }
     }
 
@@ -93,19 +108,18 @@ impl Proposals<'_> {
                          when that has expired.";
             let order = "Set `our_host_name` in sanlock.conf, to another name on each host.";
             let cost = "A restart of sanlock can then cause a split brain (`leaselab explain rejoin`).";
-            self.add(Setter::new(Key::HostName, "our_host_name=true".to_owned(), cause, order).costs(cost));
+            self.add(Item::new(Key::HostName, "our_host_name=true".to_owned(), cause, order).costs(cost));
         }
         if !self.scenario.lvm.is_empty() && !self.scenario.repairs_groups() {
             let cause = "LVM starts a volume group only at boot. Nothing restarts one that has failed.";
             let order =
                 "Let a script stop or drop a failed group once none of its volumes is active, and start it again.";
-            self.add(Setter::new(Key::GroupRepair, "present=true".to_owned(), cause, order));
+            self.add(Item::new(Key::GroupRepair, "present=true".to_owned(), cause, order));
         }
     }
 
-    /// Whether oVirt manages the VMs. With plain libvirt, the simulated manager represents the operator who restarts them.
     pub(super) fn has_ovirt(&self) -> bool {
-        !self.scenario.vms.is_empty() && self.scenario.product() != Some(Product::Libvirt)
+        super::has_ovirt(self.scenario)
     }
 
     /// Adds the default of each of oVirt's timers that the file has changed.
@@ -119,7 +133,7 @@ impl Proposals<'_> {
                 let (name, meaning) = (key.key, key.row.meaning);
                 let cause = format!("The manager's {name} is {own}, and its default is {usual}. {meaning}");
                 let order = format!("Go back to the default, `{name} = {usual}`, and restart ovirt-engine.");
-                self.add(Setter::new(Key::Manager, format!("{name}={usual}"), cause, order));
+                self.add(Item::new(Key::Manager, format!("{name}={usual}"), cause, order));
             }
         }
     }
@@ -130,18 +144,27 @@ impl Proposals<'_> {
                 "The VM has no lease, so the manager restarts it elsewhere only once the old host is known to be off.";
             let order = "Give the VM a lease, so that the manager can start it elsewhere without fencing.";
             let cost = "(The price: sanlock then kills the VM if a storage outage outlasts its lease.)";
-            let setter = Setter::new(Key::Lease, "lease=true".to_owned(), cause, order).costs(cost);
-            self.add(Setter { title: GIVE_A_LEASE, ..setter });
+            let item = Item::new(Key::Lease, "lease=true".to_owned(), cause, order).costs(cost);
+            self.add(Item { title: GIVE_A_LEASE, ..item });
         }
     }
 
     pub(super) fn add_fencing(&mut self) {
         let manager = &self.scenario.manager;
         let interval = policy_interval(slowest(self.scenario).io_timeout as u32);
+        if !self.has_ovirt() {
+            return;
+        }
+        if let Some(item) = policy_interval_for(self.scenario) {
+            let cause = format!(
+                "The fencing policy asks sanlock only once, after {} s, whether the host is alive. A dead host can look \
+                 alive for up to {interval} s, and is then never fenced.",
+                manager.settings.renewed / 1_000_000
+            );
+            self.add(Item::new(item.key, item.settings.to_string(), cause, item.order).costs(item.cost));
+        }
         let mut add = |key, setting: &str, cause: &str, order: &str, cost: &str| {
-            if self.has_ovirt() {
-                self.add(Setter::new(key, setting.to_owned(), cause, order).costs(cost));
-            }
+            self.add(Item::new(key, setting.to_owned(), cause, order).costs(cost));
         };
         if manager.power_management == PowerManagement::None {
             return add(
@@ -150,31 +173,6 @@ impl Proposals<'_> {
                 "The manager cannot fence (power off) an unresponsive host, so it never learns that the host is down.",
                 "Set up power management for each host, and test that it really switches the host off.",
                 "The manager then also switches off a healthy host that it cannot reach.",
-            );
-        }
-        let asks_early = manager.settings.renewed < u64::from(interval) * 1_000_000;
-        let wait = format!("`{POLICY_INTERVAL} = {interval}`");
-        let (cause, order) = (
-            format!(
-                "The fencing policy asks sanlock only once, after {} s, whether the host is alive. A dead host can look \
-                 alive for up to {interval} s, and is then never fenced.",
-                manager.settings.renewed / 1_000_000
-            ),
-            format!("Set {wait} for oVirt's engine. `leaselab explain engine-live-lease-interval` says how."),
-        );
-        let mut price = "A host that hangs, but still renews, then keeps its VMs.".to_owned();
-        if asks_early {
-            price += &format!(
-                " A dead host may not be fenced either, so that its VMs without a lease stay down. To prevent that, set {wait}."
-            );
-        }
-        if manager.skips_renewing && asks_early {
-            add(
-                Key::FencingPolicy,
-                &format!("{POLICY_INTERVAL}={interval}"),
-                &cause,
-                &order,
-                "Each fencing then begins later.",
             );
         }
         if manager.skips_renewing {
@@ -195,7 +193,7 @@ impl Proposals<'_> {
                 "oVirt's engine fences (powers off) a host that it cannot reach, even if that host still renews its \
                  leases on the storage.",
                 "In the cluster's fencing policy, let oVirt skip fencing while a host has a live lease on the storage.",
-                &price,
+                "A host that hangs, but still renews, then keeps its VMs.",
             );
         }
         if manager.skips_if_broken.is_some() {
@@ -223,7 +221,7 @@ impl Proposals<'_> {
             for value in values {
                 let cause = format!("The manager's timer {name} does not fit this failure.");
                 let order = format!("Set `{name} = {value}` with `engine-config`, and restart ovirt-engine.");
-                self.add(Setter::new(Key::Manager, format!("{name}={value}"), cause, order).costs(cost));
+                self.add(Item::new(Key::Manager, format!("{name}={value}"), cause, order).costs(cost));
             }
         }
     }

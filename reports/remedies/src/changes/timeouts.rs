@@ -1,17 +1,18 @@
 //! The changes of sanlock's timeouts.
 
-use super::{Proposals, Setter};
+use super::{Item, Proposals};
 use crate::cause::Key;
 use crate::hosts::Setting;
+use explain::settings::{KILL_GRACE, WATCHDOG_TIMEOUT};
 use model::Instant;
 use reports::account::{Oddity, SECOND, State, longest_reconnect, tune_command};
-use scenarios::moments::{is_cut, length_of_cut};
+use scenarios::moments::{is_cut, length_of_outage};
 use scenarios::timeouts::{io_timeouts, timeouts};
-use scenarios::{Fault, ProfileName, Range};
+use scenarios::{Fault, ProfileName, Range, Scenario};
 use tune::advice::surviving_io_timeout;
-use tune::formulas;
 use tune::scripted::slowest;
-use tune::words::price;
+use tune::statement::product_of;
+use tune::{edits, formulas, hazard};
 
 /// sanlock's defaults, in seconds.
 const IO_TIMEOUT: u64 = 10;
@@ -22,8 +23,29 @@ const IO_TIMEOUT_MAX: u64 = 29;
 /// The longest outage for which a timeout is proposed, in seconds.
 const OUTAGE_MAX: u64 = 300;
 
+const BACK: &str = "Go back to the default. ";
 const NEW_IO_TIMEOUT: &str = "`leaselab tune` says how to change the io_timeout safely.";
 const NEW_WATCHDOG: &str = "First stop the lockspace everywhere, or two hosts can own one lease.";
+
+/// Returns the watchdog timeout with which a long io_timeout is safe for sanlock 5.1.1. `None`: it needs no other, or a host
+/// has no such setting.
+pub(super) fn watchdog_for(scenario: &Scenario, profile: ProfileName) -> Option<Item> {
+    (has_only_sanlock_5(scenario, profile) && hazard::has(&hazard::hazards(scenario, profile), hazard::Kind::Newcomer))
+        .then(|| {
+            let seconds = (2 * io_timeouts(scenario).high + 1).next_multiple_of(10);
+            let order = format!(
+                "{} on all hosts, or {}.",
+                WATCHDOG_TIMEOUT.to(seconds).sentence(),
+                hazard::Kind::Newcomer.words()
+            );
+            Item::following(Key::Watchdog, format!("watchdog={seconds}"), order)
+                .costs(format!("The device must support that timeout. {NEW_WATCHDOG}"))
+        })
+}
+
+fn has_only_sanlock_5(scenario: &Scenario, profile: ProfileName) -> bool {
+    scenario.hosts.iter().all(|host| scenarios::profile_of_host(host, profile) == ProfileName::Sanlock51)
+}
 
 impl Proposals<'_> {
     /// Adds the default of each timeout that the file has changed, and one io_timeout for all hosts.
@@ -32,50 +54,59 @@ impl Proposals<'_> {
         if shortest < longest {
             let values = self.values(Setting::IoTimeout);
             let cause = format!("{values}. With the shortest, leases are lost after {} s.", 8 * shortest);
-            self.add(self.io_timeout_of(
-                longest,
-                cause,
-                format!("Give all hosts `io_timeout = {longest}`."),
-                NEW_IO_TIMEOUT,
-            ));
+            self.add(self.io_timeout_of(longest, cause, "Give all hosts the same io_timeout. ", NEW_IO_TIMEOUT));
         }
         let differs = |what: &str, setting| format!("{what} differs from its default: {}.", self.values(setting));
-        let back = |key: &str, value: u64| format!("Go back to the default, `{key} = {value}`.");
-        let mut setters = Vec::new();
+        let mut items = Vec::new();
         if io_timeouts(self.scenario) != Range::exactly(IO_TIMEOUT) && IO_TIMEOUT >= self.least_io_timeout() {
             let cause = differs("sanlock's time limit for one disk request", Setting::IoTimeout);
-            setters.push(self.io_timeout_of(IO_TIMEOUT, cause, back("io_timeout", IO_TIMEOUT), NEW_IO_TIMEOUT));
+            items.push(self.io_timeout_of(IO_TIMEOUT, cause, BACK, NEW_IO_TIMEOUT));
         }
         if self.any_host(|host| host.watchdog.is_some_and(|time| time != Range::exactly(WATCHDOG))) {
             let cause = differs("The time after which the watchdog resets a host", Setting::WatchdogTimeout);
-            setters.push(self.watchdog_of(WATCHDOG, cause, back("watchdog", WATCHDOG)));
+            items.push(self.watchdog_of(WATCHDOG, cause, BACK));
         }
         let grace = slowest(self.scenario).kill_grace() as u64;
         if self.any_host(|host| host.kill_grace != grace) {
             let cause =
                 differs("The time that sanlock gives programs to exit before it kills them", Setting::KillGrace);
-            setters.push(Setter::new(Key::KillGrace, format!("kill_grace={grace}"), cause, back("kill_grace", grace)));
+            items.push(Item::new(
+                Key::KillGrace,
+                format!("kill_grace={grace}"),
+                cause,
+                format!("{BACK}{}.", KILL_GRACE.to(grace).sentence()),
+            ));
         }
-        setters.into_iter().for_each(|setter| self.add(setter));
+        items.into_iter().for_each(|item| self.add(item));
     }
 
     pub(super) fn add_io_timeout_for_outage(&mut self) {
         let (Some(worst), own) = (self.worst_outage(), self.outages().max()) else { return };
-        let mut how = format!("`{}` says how to change the io_timeout safely.", tune_command(self.scenario, worst));
-        if self.joined_outage() == Some(worst) {
-            how = format!("It allows for {worst} s without storage, because the gate joins two outages. {how}");
-        }
+        let how = |seconds: u64| {
+            // `tune` must arrive at the value that was tested.
+            let outage = if seconds == surviving_io_timeout(worst) {
+                worst
+            } else {
+                self.timeouts_with(seconds).survives() as u64
+            };
+            let how = format!("`{}` says how to change the io_timeout safely.", tune_command(self.scenario, outage));
+            match self.joined_outage() == Some(worst) {
+                true => format!("It allows for {worst} s without storage, because the gate joins two outages. {how}"),
+                false => how,
+            }
+        };
         let too_long = own.filter(|outage| surviving_io_timeout(*outage) > self.io_timeout());
         let cause = format!(
             "{}{}. A host gives up its leases after 8 io_timeouts without a renewal.",
             self.values(Setting::IoTimeout),
             too_long.map_or(String::new(), |outage| format!(", which is too short for an outage of {outage} s"))
         );
-        for seconds in [surviving_io_timeout(worst), surviving_io_timeout(worst) + 1, worst / 5 + 2] {
-            if seconds > self.io_timeout() {
-                let setter = self.io_timeout_of(seconds, cause.clone(), format!("Set `io_timeout = {seconds}`."), &how);
-                self.add(if too_long.is_some() { setter.shown_by(|harm| harm.has_lost_leases) } else { setter });
-            }
+        let values = [surviving_io_timeout(worst), surviving_io_timeout(worst) + 1, worst / 5 + 2].into_iter();
+        let items = values
+            .filter(|seconds| *seconds > self.io_timeout())
+            .map(|it| self.io_timeout_of(it, cause.clone(), "", &how(it)));
+        for item in items.collect::<Vec<_>>() {
+            self.add(if too_long.is_some() { item.shown_by(|harm| harm.has_lost_leases) } else { item });
         }
     }
 
@@ -88,18 +119,20 @@ impl Proposals<'_> {
                 "{}, but the storage takes up to {slowest} s for one request. A late I/O counts as failed.",
                 self.values(Setting::IoTimeout)
             );
-            let order = |seconds| format!("Make the storage faster, or set `io_timeout = {seconds}`.");
             for seconds in [slowest + 1, slowest + 3] {
-                self.add(self.io_timeout_of(seconds, cause.clone(), order(seconds), NEW_IO_TIMEOUT));
+                self.add(self.io_timeout_of(
+                    seconds,
+                    cause.clone(),
+                    "Make the storage faster, or raise the io_timeout. ",
+                    NEW_IO_TIMEOUT,
+                ));
             }
         }
     }
 
     pub(super) fn add_other_io_timeouts(&mut self) {
         let (own, values) = (slowest(self.scenario).io_timeout as u64, self.values(Setting::IoTimeout));
-        let step = |seconds, cause: &str| {
-            self.io_timeout_of(seconds, cause.to_owned(), format!("Set `io_timeout = {seconds}`."), NEW_IO_TIMEOUT)
-        };
+        let step = |seconds, cause: &str| self.io_timeout_of(seconds, cause.to_owned(), "", NEW_IO_TIMEOUT);
         let too_long = self.wait_for_lease(&values);
         let too_short = format!("{values}. A host gives up its leases after 8 io_timeouts without a renewal.");
         let shorter = (self.least_io_timeout()..own.min(2 * IO_TIMEOUT_MAX))
@@ -121,7 +154,7 @@ impl Proposals<'_> {
                 true => format!("{}, and the host was stalled or busy for longer.", capitalised(&values)),
                 false => self.wait_for_lease(&capitalised(&values)),
             };
-            self.add(self.watchdog_of(seconds, cause, format!("Set `watchdog = {seconds}` on all hosts.")));
+            self.add(self.watchdog_of(seconds, cause, ""));
         }
     }
 
@@ -131,44 +164,55 @@ impl Proposals<'_> {
         self.account.lease_wait.as_ref().map_or_else(general, |wait| wait.text.clone())
     }
 
-    /// `how` says how to make the change.
-    fn io_timeout_of(&self, seconds: u64, cause: String, mut order: String, how: &str) -> Setter {
-        if timeouts(self.scenario).iter().all(|it| it.is_own) {
-            order += " The file has it under `[[lockspace]]`.";
-        }
-        let old = slowest(self.scenario);
-        let new = formulas::Setting { io_timeout: seconds as f64, ..old };
-        let mut cost = format!("{}.", price(&old, &new));
-        if new.io_timeout < old.io_timeout {
-            cost += &format!(
-                " In exchange, leases survive only outages of up to {} s, and each I/O must complete within \
-                 {seconds} s, or no host can join. So measure the latency of your storage first.",
-                new.survives()
-            );
-        }
-        if new.io_timeout > old.io_timeout && self.has_ovirt() {
-            cost += &format!(" {}", tune::advice::fencing_price(seconds as u32));
-        }
-        let has_own_leases = self.scenario.lockspaces.len() > self.scenario.lvm.groups.len();
-        let warning = tune::advice::warning(seconds as u32, old.watchdog).filter(|_| has_own_leases);
-        let cost = [Some(cost), Some(how.to_owned()), warning].into_iter().flatten().collect::<Vec<_>>().join(" ");
-        Setter::new(Key::IoTimeout, format!("io_timeout={seconds}"), cause, order).costs(cost)
+    fn timeouts_with(&self, io_timeout: u64) -> formulas::Setting {
+        formulas::Setting { io_timeout: io_timeout as f64, ..slowest(self.original) }
     }
 
-    fn watchdog_of(&self, seconds: u64, cause: String, mut order: String) -> Setter {
-        let old = slowest(self.scenario);
+    /// `lead` stands before the order, and `how` says how to make the change.
+    fn io_timeout_of(&self, seconds: u64, cause: String, lead: &str, how: &str) -> Item {
+        let of_product = |product| {
+            let sentences =
+                edits::of_io_timeout(product, seconds).into_iter().map(|(condition, edit)| match condition {
+                    Some(condition) => format!("{condition}, {}.", edit.instruction),
+                    None => format!("{}.", edit.sentence()),
+                });
+            sentences.collect::<Vec<_>>().join(" ")
+        };
+        let mut order = lead.to_owned();
+        order += &product_of(self.scenario).map_or_else(|| format!("Set `io_timeout = {seconds}`."), of_product);
+        if timeouts(self.original).iter().all(|it| it.is_own) {
+            order += " The file has it under `[[lockspace]]`.";
+        }
+        let (old, new) = (slowest(self.original), self.timeouts_with(seconds));
+        let risk = (new.io_timeout < old.io_timeout).then(|| {
+            format!(
+                "In exchange, leases survive only outages of up to {} s, and each I/O must complete within {seconds} s, or \
+                 no host can join. So measure the latency of your storage first.",
+                new.survives()
+            )
+        });
+        let has_own_leases = self.scenario.lockspaces.len() > self.scenario.lvm.groups.len();
+        // Hosts that run 5.1.1 already get a watchdog timeout that fits.
+        let may_upgrade = has_own_leases && !has_only_sanlock_5(self.scenario, self.head.profile);
+        let warning = tune::advice::warning(seconds as u32, slowest(self.scenario).watchdog).filter(|_| may_upgrade);
+        let cost = [risk, Some(how.to_owned()), warning].into_iter().flatten().collect::<Vec<_>>().join(" ");
+        Item::new(Key::IoTimeout, format!("io_timeout={seconds}"), cause, order).costs(cost)
+    }
+
+    fn watchdog_of(&self, seconds: u64, cause: String, lead: &str) -> Item {
         let is_old =
             |host: &scenarios::HostPlan| scenarios::profile_of_host(host, self.head.profile) == ProfileName::Sanlock385;
-        if seconds != WATCHDOG && self.any_host(is_old) {
-            order = format!(
+        let order = match seconds != WATCHDOG && self.any_host(is_old) {
+            true => format!(
                 "sanlock 3.8.5 has no setting for this, because its watchdog timeout is always {WATCHDOG} s. Upgrade to a \
                  release with `watchdog_fire_timeout`, such as 3.9.5, and set that to {seconds} on all hosts."
-            );
-        }
-        let risk = if (seconds as f64) < old.watchdog { " A host that stalls is reset sooner." } else { "" };
-        let price = price(&old, &formulas::Setting { watchdog: seconds as f64, ..old });
-        let cost = format!("{price}.{risk} The device must support that timeout. {NEW_WATCHDOG}");
-        Setter::new(Key::Watchdog, format!("watchdog={seconds}"), cause, order).costs(cost)
+            ),
+            false => format!("{lead}{} on all hosts.", WATCHDOG_TIMEOUT.to(seconds).sentence()),
+        };
+        let old = slowest(self.original);
+        let risk = if (seconds as f64) < old.watchdog { "A host that stalls is reset sooner. " } else { "" };
+        let item = Item::new(Key::Watchdog, format!("watchdog={seconds}"), cause, order);
+        item.costs(format!("{risk}The device must support that timeout. {NEW_WATCHDOG}"))
     }
 
     /// Returns the shortest io_timeout in effect, in seconds.
@@ -202,8 +246,7 @@ impl Proposals<'_> {
     /// Returns the length of each outage for which one would choose timeouts, as a host sees it, in seconds.
     pub(super) fn outages(&self) -> impl Iterator<Item = u64> {
         let cuts = self.scenario.script.iter().filter(|event| is_cut(&event.command));
-        let scripted = cuts.filter_map(|cut| length_of_cut(self.scenario, cut));
-        let scripted = scripted.map(|lasts| lasts.high + longest_reconnect(self.scenario));
+        let scripted = cuts.filter_map(|cut| length_of_outage(self.scenario, cut)).map(|lasts| lasts.high);
         let ended =
             self.account.spans.iter().filter(|span| span.state == State::NoStorage && span.to != Instant::NEVER);
         let lengths = scripted.chain(ended.map(|span| span.to.micros_since(span.from)));

@@ -30,6 +30,9 @@ pub struct Advice {
     /// Whether it limits the damage, and prevents nothing.
     #[doc(hidden)]
     pub is_for_afterwards: bool,
+    /// Whether it leaves the choice of timeouts to `tune`.
+    #[doc(hidden)]
+    pub is_about_timeouts: bool,
 }
 
 impl Advice {
@@ -38,7 +41,14 @@ impl Advice {
         text: impl Into<String>,
         scenario: impl Into<Option<&'static str>>,
     ) -> Advice {
-        Advice { title, text: text.into(), procedures: Vec::new(), scenario: scenario.into(), is_for_afterwards: false }
+        Advice {
+            title,
+            text: text.into(),
+            procedures: Vec::new(),
+            scenario: scenario.into(),
+            is_for_afterwards: false,
+            is_about_timeouts: false,
+        }
     }
 
     /// Creates an advice that some procedures carry out for a group. It has the scenario of the first that has one.

@@ -63,7 +63,7 @@ impl Badness {
             () if forbidden.first_kill(&run.details).is_some() || !has_limits && has_kill(run, variant) => {
                 Badness::Kill
             }
-            () if forbidden.failed_write && !run.details.failed_writes.is_empty() => Badness::IoError,
+            () if forbidden.first_failed_writes(&run.details).is_some() => Badness::IoError,
             () if run.breaks_limits || is_late => Badness::Downtime,
             () => Badness::Invariant(first.filter(|it| !accepted.names(*it))?),
         })

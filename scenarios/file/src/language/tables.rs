@@ -668,6 +668,8 @@ pub static SECTIONS: &[Section] = sections! {
         /// The hosts on which a kill is allowed although `never` has `"kill"`, as for a host whose outage is too long to
         /// survive. `"reset"` still applies to them.
         "kills_allowed_on": List("labels of hosts"), Is("[]"), setting(RUNS);
+        /// The same for `"failed-write"`.
+        "failed_writes_allowed_on": List("labels of hosts"), Is("[]"), setting(RUNS);
         /// The maximum total downtime of each VM, volume or lease in one run. Exceeding it violates I-UP.
         "max_downtime": Duration, Means("no limit"), expectation(RUNS);
         /// What a lesser violation does: one that is neither a split brain nor a broken limit of this file.

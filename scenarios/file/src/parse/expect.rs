@@ -26,6 +26,7 @@ pub(super) struct ExpectTable {
     pub(super) forbidden: Forbidden,
     /// The labels of hosts, which are not yet known when this table is read.
     pub(super) kills_allowed_on: Vec<Located<String>>,
+    pub(super) failed_writes_allowed_on: Vec<Located<String>>,
 }
 
 /// `has_check` and `has_vms`: whether the file has `[check]`, and virtual machines.
@@ -50,6 +51,10 @@ pub(super) fn read(table: &mut Reader<'_>, has_check: bool, has_vms: bool, extra
         pinned: if has_check { Vec::new() } else { table.number_list("pinned", Range::new(0, i64::MAX as u64))? },
         forbidden: if has_check { Forbidden::default() } else { Forbidden::read(table)? },
         kills_allowed_on: if has_check { Vec::new() } else { table.texts("kills_allowed_on")?.unwrap_or_default() },
+        failed_writes_allowed_on: match has_check {
+            true => Vec::new(),
+            false => table.texts("failed_writes_allowed_on")?.unwrap_or_default(),
+        },
     })
 }
 

@@ -132,6 +132,11 @@ fn unmet(need: Need, scenario: &Scenario, entry: &Entry<'_>) -> Option<Reason> {
         }
         Need::MeansToFence => return why_not_fenced(scenario, &scenario.script.get(entry.index)?.command),
         Need::Vms => (has_vms, Reason::NoVms),
+        Need::QueuedIo | Need::FailingIo
+            if entry.table == "storage" && (has_vms || has_volumes) && !scenario.uses_storage(entry.index) =>
+        {
+            (false, Reason::IdleStorage)
+        }
         Need::FailingIo if has_vms || has_volumes => {
             (scenario.storages.get(entry.index)?.kind != StorageKind::Hard, Reason::HardStorage)
         }

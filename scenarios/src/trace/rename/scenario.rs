@@ -174,9 +174,8 @@ impl Rewriter<'_> {
             ("vm", "name") | (_, "vm") => &names.vms,
             ("volume_group", "name") | (_, "group") => &names.groups,
             ("volume", "name") | (_, "volume") => &names.volumes,
-            (_, "label" | "host" | "hosts" | "of" | "to" | "on" | "standby" | "served_by" | "kills_allowed_on") => {
-                &names.labels
-            }
+            (_, "label" | "host" | "hosts" | "of" | "to" | "on" | "standby" | "served_by")
+            | (_, "kills_allowed_on" | "failed_writes_allowed_on") => &names.labels,
             // An event gives a new name to a resource, or to a host.
             (_, "name") => {
                 let known = names.resources.get(text).or_else(|| names.host_names.get(text));

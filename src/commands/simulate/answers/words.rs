@@ -112,7 +112,7 @@ impl Answers<'_> {
         }
         match tested.accepted.is_none() && is_of_user(subject.scenario) {
             true => text + &limits_held(harm, subject.scenario),
-            false => text + &how_to_forbid([(harm, subject.scenario)]),
+            false => text + &how_to_forbid([(harm, subject.scenario)], false),
         }
     }
 

@@ -1,6 +1,7 @@
 //! Writes the cluster as it was before the incident: its hosts, lockspaces, resources and VMs.
 
 use super::{VmDisk, format_span, lvm, ovirt, toml_string};
+use crate::Purpose;
 use crate::facts::node_in;
 use crate::incident::Incident;
 use crate::pool::Role;
@@ -79,7 +80,7 @@ pub(super) fn write_hosts(incident: &Incident, text: &mut String) {
 
 /// Writes the lockspaces, the resources, and the disk's sizes of sectors and areas. Comments count the hosts,
 /// lockspaces and resources that are left out.
-pub(super) fn write_areas(incident: &Incident, text: &mut String) {
+pub(super) fn write_areas(incident: &Incident, purpose: Purpose, text: &mut String) {
     if let Some(geometry) = incident.geometry {
         let (sector, align) = (geometry.sector(), geometry.align() >> 20);
         let _ = writeln!(text, "[disk]\nsector = \"{sector}\"\nalign = \"{align}M\"\n");
@@ -91,7 +92,7 @@ pub(super) fn write_areas(incident: &Incident, text: &mut String) {
         let _ = writeln!(text, "# Lockspaces that the outage did not reach are left out: {}.", incident.spared);
     }
     if incident.is_lvm() {
-        return lvm::write_groups(incident, text);
+        return lvm::write_groups(incident, purpose, text);
     }
     if let Some(layout) = &incident.layout {
         ovirt::write_storages(incident, layout, text);
@@ -122,15 +123,19 @@ pub(super) fn write_areas(incident: &Incident, text: &mut String) {
 
 /// Writes the virtual machines, and the storage of those whose ends are known. The logs say when each machine was
 /// started, so oVirt's simulated manager starts none.
-pub(super) fn write_machines(incident: &Incident, text: &mut String) {
+pub(super) fn write_machines(incident: &Incident, purpose: Purpose, text: &mut String) {
     if let Some(layout) = &incident.layout {
         return ovirt::write_machines(incident, layout, text);
     }
     if incident.vms.is_empty() {
         return;
     }
-    text.push_str("\n# The events below start the VMs, each when the logs say so.\n");
-    text.push_str("[manager]\nstarts = false\n");
+    text.push_str(match purpose {
+        Purpose::Scenario => {
+            "\n# The events below start the VMs, each when the logs say so.\n[manager]\nstarts = false\n"
+        }
+        Purpose::Cluster => "\n[manager]\n",
+    });
     if incident.is_plain_libvirt {
         text.push_str("# No file shows oVirt, and plain libvirt has no manager.\npresent = false\n");
         text.extend((!incident.pauses_vms).then_some(tune::statement::USUAL_ERROR_POLICY));

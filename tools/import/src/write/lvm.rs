@@ -3,6 +3,7 @@
 
 use super::events::{EventWriter, JOINED, SETTLED};
 use super::{escape_hidden, toml_string};
+use crate::Purpose;
 use crate::incident::{Claim, Incident};
 use inputs::lvm::PREFIX;
 use std::fmt::Write as _;
@@ -72,7 +73,7 @@ impl Incident {
 }
 
 /// Writes the groups and the volumes. A comment marks each value that no file contains.
-pub(super) fn write_groups(incident: &Incident, text: &mut String) {
+pub(super) fn write_groups(incident: &Incident, purpose: Purpose, text: &mut String) {
     // After a logged failure, a person or a script may have restarted a group.
     if !incident.groups.is_empty() && incident.failures.is_empty() {
         let _ = writeln!(text, "[manager]\n{}", tune::statement::NO_GROUP_REPAIR);
@@ -128,7 +129,10 @@ pub(super) fn write_groups(incident: &Incident, text: &mut String) {
     if incident.crowded > 0 {
         let _ = writeln!(text, "# Volumes for which there is no room: {}.", incident.crowded);
     }
-    let mut volumes = incident.resources.iter().enumerate().filter(|(_, resource)| !resource.is_metadata).peekable();
+    // A limit on harm is not tested for a volume that is active nowhere.
+    let is_wanted = |index| purpose == Purpose::Scenario || incident.claims.iter().any(|claim| claim.resource == index);
+    let volumes = incident.resources.iter().enumerate();
+    let mut volumes = volumes.filter(|(index, resource)| !resource.is_metadata && is_wanted(*index)).peekable();
     *text += match volumes.peek() {
         None => {
             "# No file names a volume. Add a [[volume]] with its `name`, and the host that has it active as `on`.\n\

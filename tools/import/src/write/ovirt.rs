@@ -1,6 +1,7 @@
 //! Writes the parts of a scenario that come from the [`Layout`] of an oVirt cluster.
 
 use super::{escape_hidden, toml_string};
+use crate::Purpose;
 use crate::incident::Incident;
 use crate::ovirt::Layout;
 use scenarios::{Mount, ProfileName};
@@ -79,10 +80,10 @@ pub(super) fn write_machines(incident: &Incident, layout: &Layout, text: &mut St
 }
 
 /// Writes `[run]`, and the death of a host that serves a storage. `join` is the time for one lockspace, in seconds.
-pub(super) fn write_run(incident: &Incident, layout: &Layout, join: f64, text: &mut String) {
+pub(super) fn write_run(incident: &Incident, layout: &Layout, join: f64, purpose: Purpose, text: &mut String) {
     // A hosted engine boots, and then starts the other VMs.
     let settled = 300.0 + join * incident.lockspaces.len() as f64;
-    if let Some(server) = layout.main_server(incident) {
+    if let Some(server) = layout.main_server(incident).filter(|_| purpose == Purpose::Scenario) {
         let _ = write!(
             text,
             "\n# No file shows this failure. Put in another host to try its death.\n\

@@ -1,6 +1,7 @@
 //! Writes the opening comment of a scenario, which tells the incident in plain words.
 
 use super::{escape_hidden, format_span, ovirt};
+use crate::Purpose;
 use crate::incident::{Between, Failure, FailureKind, Incident};
 use inputs::cause::Cause;
 use std::collections::BTreeSet;
@@ -8,8 +9,12 @@ use std::fmt::Write as _;
 
 /// Returns the opening comment of the scenario: its title, all events with their times, and the earlier outages that it
 /// leaves out.
-pub(super) fn opening_comment(incident: &Incident) -> String {
-    let mut text = format!("# {}\n#\n# Written by `leaselab scenario import`.", title(incident));
+pub(super) fn opening_comment(incident: &Incident, purpose: Purpose) -> String {
+    let title = match purpose {
+        Purpose::Scenario => title(incident),
+        Purpose::Cluster => "The cluster that the other files of this directory include.".to_owned(),
+    };
+    let mut text = format!("# {title}\n#\n# Written by `leaselab scenario import`.");
     let mut limits = String::new();
     if let Some(layout) = &incident.layout {
         limits += &ovirt::assumptions(incident, layout);

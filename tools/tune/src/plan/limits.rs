@@ -100,6 +100,12 @@ pub(super) fn limits(statement: &Statement, trial: &Trial, proof: &Proof) -> Vec
             "With so short a watchdog, I/O must fail after {seconds} s, before the outage ends."
         )));
     }
+    if statement.is_ovirt() && wait.seconds() < advised.lost_after() {
+        limits.push(Limit::new(
+            "No safe wait outlasts the leases. So if a host loses its storage for good, its VMs can pause before sanlock \
+             kills them, and are then down for some minutes longer.",
+        ));
+    }
     if let Some(seconds) = proof.failover_seconds_max.filter(|seconds| *seconds > advised.next_owner(1.0) + LATE) {
         limits.push(Limit::new(format!(
             "A simulated failover took {seconds} s, which is much longer than the wait for the lease."
@@ -135,7 +141,7 @@ fn limits_of_lvm(trial: &Trial) -> Vec<Limit> {
     let mut limits = Vec::new();
     if trial.today.1.seconds() < trial.seen() {
         limits.push(Limit::new(format!(
-            "If you keep {}, the locks survive this outage, but writes fail. The saved test does not forbid that.",
+            "If you keep {}, the locks survive this outage, but writes fail.",
             trial.today.1.words()
         )));
     }

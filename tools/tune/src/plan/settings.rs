@@ -92,18 +92,11 @@ pub(super) fn entries(statement: &Statement, trial: &Trial, necessary: &[Knob]) 
 }
 
 fn of_client(statement: &Statement, io_timeout: u64, is_necessary: bool) -> Vec<Entry> {
-    let entry = |setting: &Setting| Entry::new(setting.to(io_timeout), Reader::Client, is_necessary);
-    match statement.site.product {
-        Product::Lvm => vec![entry(&table::LVMLOCKD_IO_TIMEOUT)],
-        Product::Libvirt => vec![
-            entry(&table::LIBVIRT_IO_TIMEOUT).only("With auto_disk_leases"),
-            entry(&table::ADD_LOCKSPACE_IO_TIMEOUT).only("With <lease> elements in the VMs' XML"),
-        ],
-        _ => {
-            let [timeout, interval] = edits::of_vdsm(io_timeout);
-            vec![Entry::new(timeout, Reader::Client, is_necessary), Entry::new(interval, Reader::Client, false)]
-        }
-    }
+    let timeouts = edits::of_io_timeout(statement.site.product, io_timeout).into_iter();
+    let timeouts = timeouts
+        .map(|(condition, edit)| Entry::new(edit, Reader::Client, is_necessary).only(condition.unwrap_or_default()));
+    let [_, interval] = edits::of_vdsm(io_timeout);
+    timeouts.chain(statement.is_ovirt().then(|| Entry::new(interval, Reader::Client, false))).collect()
 }
 
 fn of_storage(statement: &Statement, wait: Wait, necessary: &[Knob]) -> Vec<Entry> {

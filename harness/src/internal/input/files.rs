@@ -1,0 +1,55 @@
+//! Reads the text of scenario files, and finds those that others include.
+
+use super::reads::{self, Identity, identity};
+use super::selection::{files_in, is_scenario_file};
+use crate::internal::misuse::Misuse;
+use inputs::Source;
+use scenarios::Scenario;
+use scenarios::include::included_by;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// The size of the largest scenario file, in bytes. The most events, leases and machines need about a quarter of it.
+const SCENARIO_MAX: usize = 32 << 20;
+
+/// Reads a scenario file in any encoding that people save it in; `-` is standard input.
+pub fn read_text(path: &Path) -> Result<String, Misuse> {
+    // Only many tables, such as `[[event]]`, make a scenario large.
+    let may_be_large = |text: &str| text.len() < SCENARIO_MAX && text.contains("[[");
+    Source::file(path, None).read_document("a scenario", may_be_large).map_err(Misuse::new)
+}
+
+/// Notes the file as an input, so that no output overwrites it.
+pub(super) fn read_included(path: &Path) -> Result<String, String> {
+    if path.exists() && !path.is_file() || path == Path::new("-") {
+        return Err(format!("{}: expected a regular file, found none", path.display()));
+    }
+    reads::note(path);
+    read_text(path).map_err(|why| why.to_string())
+}
+
+/// The files that other files of a command include.
+pub(super) struct Included(BTreeSet<Identity>);
+
+impl Included {
+    /// Leaves each mistake to the reading of its file.
+    pub(super) fn by(words: &[String]) -> Included {
+        let files_of = |word: &String| match Path::new(word) {
+            path if path.is_dir() => files_in(path, is_scenario_file).unwrap_or_default(),
+            path if path.exists() => vec![path.to_owned()],
+            _ => vec![PathBuf::from(format!("{word}.toml"))],
+        };
+        // A pipe has no identity, and could be read only once.
+        let files = words.iter().filter(|word| Scenario::named(word).is_none()).flat_map(files_of);
+        let files = files.filter_map(|file| Some((identity(&file)?, file))).collect::<Vec<_>>();
+        let pairs = files.iter().filter(|_| files.len() > 1);
+        let pairs = pairs.filter_map(|(own, file)| Some((*own, included_by(file, &read_text(file).ok()?)?)));
+        let (including, included): (BTreeSet<_>, Vec<_>) = pairs.unzip();
+        // Files that include each other would otherwise all be left out, and never get their error.
+        Included(included.iter().filter_map(|file| identity(file)).filter(|it| !including.contains(it)).collect())
+    }
+
+    pub(super) fn has(&self, file: &Path) -> bool {
+        identity(file).is_some_and(|it| self.0.contains(&it))
+    }
+}

@@ -1,0 +1,170 @@
+//! Words the remedy for a cluster. The terminal, JUnit, JSON and the report share these texts.
+
+use super::{File, Found, Unmet};
+use lease_core::printable::shown;
+use reports::scope::{ClusterRemedy, UnmetScenario};
+use reports::tested::with_files;
+use scenarios::Settings;
+use scenarios::include::inclusion;
+use std::collections::BTreeSet;
+use tune::words::listed;
+
+impl Found<'_> {
+    /// `command` confirms the change, with the `given` settings. The `untested` files had no part in the search.
+    pub(super) fn in_words(&self, given: &Settings, command: String, untested: &[&File<'_>]) -> ClusterRemedy {
+        let has_change = !self.change.0.is_empty();
+        let mut lines = self.outcome(!untested.is_empty());
+        if has_change {
+            lines.extend(self.settings());
+            lines.extend(self.price());
+            lines.extend(self.conditions.iter().cloned());
+        }
+        lines.extend(self.what_is_left());
+        if has_change {
+            let untested = untested.iter().map(|file| shown(&file.scenario.name).to_string()).collect::<Vec<_>>();
+            lines.extend(untested.first().map(|_| format!("They were not tested against {}.", listed(&untested))));
+            let kept = Settings(
+                given.0.iter().filter(|(key, _)| self.change.settings().value(key).is_none()).cloned().collect(),
+            );
+            lines.extend(kept.0.first().map(|_| format!("They also need {} from --set.", shown(&kept.to_string()))));
+            lines.extend(self.where_to_write(&given.and(&self.change.settings())));
+            lines.push(format!("To confirm it: {command}"));
+        }
+        let mut remedy = ClusterRemedy::default();
+        remedy.scenarios = self.names(0..self.files.len());
+        (remedy.set, remedy.confirm) = has_change.then(|| (self.change.settings().to_string(), command)).unzip();
+        remedy.unmet = self
+            .unmet
+            .iter()
+            .map(|it| UnmetScenario::new(self.name(it.file), self.names(it.rivals.clone()), it.needed_limit))
+            .collect();
+        (remedy.why, remedy.what_to_do) = (self.why(), lines.join("\n"));
+        remedy
+    }
+
+    fn name(&self, file: usize) -> String {
+        self.files[file].scenario.name.clone()
+    }
+
+    /// A file can have several profiles.
+    fn names(&self, files: impl IntoIterator<Item = usize>) -> Vec<String> {
+        let mut names = Vec::new();
+        for name in files.into_iter().map(|file| self.name(file)) {
+            names.extend((!names.contains(&name)).then_some(name));
+        }
+        names
+    }
+
+    fn list(&self, files: impl IntoIterator<Item = usize>) -> String {
+        shown(&listed(&self.names(files))).to_string()
+    }
+
+    fn why(&self) -> String {
+        let text = match &self.causes[..] {
+            [(_, cause)] if self.names(0..self.files.len()).len() == 1 => cause.clone(),
+            all => {
+                with_files(all.iter().map(|(file, cause)| (self.files[*file].scenario.name.as_str(), cause.clone())))
+            }
+        };
+        text.trim_end().to_owned()
+    }
+
+    /// Says whether the settings pass all files, and leads to their list.
+    fn outcome(&self, has_untested: bool) -> Vec<String> {
+        let (all, unmet) = (self.names(0..self.files.len()).len(), self.names(self.unmet.iter().map(|it| it.file)));
+        let these = if self.change.0.len() == 1 { "This setting passes" } else { "These settings pass" };
+        let whole = match all {
+            _ if has_untested => self.list(0..self.files.len()),
+            1 => "the gate".to_owned(),
+            2 => "both scenarios".to_owned(),
+            _ => format!("all {all} scenarios"),
+        };
+        if self.unmet.is_empty() {
+            return vec![format!("{these} {whole}:")];
+        }
+        let conflicts = self.unmet.iter().filter(|unmet| !unmet.rivals.is_empty());
+        let conflicts =
+            conflicts.map(|it| format!(" {} conflicts with {}.", self.list([it.file]), self.list(it.rivals.clone())));
+        let mut text = conflicts.collect::<String>();
+        if all > 1 || !text.is_empty() {
+            text.insert_str(0, &format!("No safe setting that leaselab tried passes {whole}."));
+        }
+        if !self.change.0.is_empty() {
+            text += &format!(" {these} all but {}:", shown(&listed(&unmet)));
+        }
+        Vec::from_iter((!text.is_empty()).then(|| text.trim_start().to_owned()))
+    }
+
+    fn settings(&self) -> impl Iterator<Item = String> {
+        self.change.0.iter().map(|item| format!("* {} {}", item.order, item.cost).trim_end().to_owned())
+    }
+
+    fn price(&self) -> impl Iterator<Item = String> {
+        let downtime = self.price.map(|(file, before, after)| {
+            format!("The price: the longest downtime in {} is {after} s instead of {before} s.", self.list([file]))
+        });
+        // A calculated price must not stand beside a measured one.
+        let calculated =
+            self.calculated_price.clone().filter(|_| self.unmet.iter().all(|it| it.needed_limit.is_none()));
+        downtime
+            .or(calculated)
+            .into_iter()
+            .chain(self.is_rare.then(|| "The failure is rare, so this pass may be chance.".to_owned()))
+    }
+
+    /// Says for each unmet file which of its limits must give, or what else is left to do about it.
+    fn what_is_left(&self) -> Vec<String> {
+        let mut known = BTreeSet::new();
+        let unmet = self.unmet.iter().filter(|unmet| known.insert(self.name(unmet.file))).collect::<Vec<_>>();
+        let mut lines = unmet.iter().filter_map(|unmet| self.limit_of(unmet)).collect::<Vec<_>>();
+        if unmet.iter().any(|unmet| unmet.advice.is_none()) && !self.tried.is_empty() {
+            lines.push(format!("leaselab tried {}.", listed(&self.tried)));
+        }
+        let advice =
+            unmet.iter().filter_map(|it| Some((self.files[it.file].scenario.name.as_str(), it.advice.clone()?)));
+        match self.names(0..self.files.len()).len() {
+            1 => lines.extend(advice.map(|(_, text)| text)),
+            _ => lines.extend(with_files(advice).lines().map(str::to_owned)),
+        }
+        lines
+    }
+
+    fn limit_of(&self, unmet: &Unmet) -> Option<String> {
+        let with = if self.change.0.is_empty() { "With today's settings" } else { "With them" };
+        let rest = match (unmet.needed_limit, unmet.invariant) {
+            (Some(seconds), _) => format!("needs a max_downtime of {seconds} s"),
+            _ if unmet.advice.is_some() || unmet.what.is_empty() => return None,
+            (None, Some(invariant)) => format!("violates {invariant}. Simulate that file for the cause"),
+            (None, None) => format!("fails: {}. Change that failure, or its limit under [expect]", shown(&unmet.what)),
+        };
+        Some(format!("{with}, {} {rest}.", self.list([unmet.file])))
+    }
+
+    /// `--set` beats the key of an including file, but an edit of the included one does not.
+    fn where_to_write(&self, settings: &Settings) -> Vec<String> {
+        let (mut lines, all) = (Vec::new(), 0..self.files.len());
+        if let Some(shared) = all.clone().find_map(|file| inclusion(self.files[file].scenario)) {
+            lines.push(format!(
+                "Once your hosts have them, write them into {}.",
+                shown(&*shared.file.to_string_lossy())
+            ));
+            for (key, _) in &settings.0 {
+                let has_own =
+                    |file: &usize| inclusion(self.files[*file].scenario).is_none_or(|it| it.own_keys.contains(key));
+                if let own @ [_, ..] = &all.clone().filter(has_own).collect::<Vec<_>>()[..] {
+                    lines[0] += &format!(
+                        " Also change {key} in {}, where that file does not decide it.",
+                        self.list(own.to_vec())
+                    );
+                }
+            }
+        }
+        if !self.cured.is_empty() {
+            let files = self.list(self.cured.clone());
+            lines.push(format!(
+                "A violation that [expect] lists is then gone from {files}. The gate passes once you remove it."
+            ));
+        }
+        lines
+    }
+}

@@ -1,0 +1,118 @@
+//! One remedy for all files about a cluster.
+
+use crate::support::{assert_has, cases, json, read, run, unwrapped};
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+
+fn files(test: &str) -> PathBuf {
+    cases(&format!("cluster-{test}"), "cluster")
+}
+
+fn edit(file: &Path, old: &str, new: &str) {
+    let text = read(file);
+    assert!(text.contains(old), "{text}");
+    std::fs::write(file, text.replace(old, new)).unwrap();
+}
+
+/// Returns the output of a red gate, and its remedies.
+fn red(folder: &Path, arguments: &str) -> (String, Vec<Value>) {
+    let text = run(folder, &format!("gate {arguments} --json red.json --force"), 1);
+    (text, json(&folder.join("red.json"))["remedies"].as_array().cloned().unwrap_or_default())
+}
+
+fn confirm(folder: &Path, remedy: &Value) {
+    run(folder, remedy["confirm"].as_str().unwrap().strip_prefix("leaselab ").unwrap(), 0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn one_more_retry_passes_both_files_and_each_output_says_so() {
+    let folder = files("both");
+    let (text, remedies) = red(&folder, "two-files --seeds 18..22 --junit g.xml --report pages");
+    assert_eq!((remedies.len(), &remedies[0]["set"]), (1, &json!("no_path_retry=26")));
+    confirm(&folder, &remedies[0]);
+    for output in [&text, &read(&folder.join("g.xml")), &read(&folder.join("pages/index.html"))] {
+        assert_has(output, &["escape sanlock", "passes both scenarios", "no_path_retry 26", "--set no_path_retry=26"]);
+    }
+    assert_eq!(text.lines().filter(|line| line.starts_with("scenario ")).count(), 1, "{text}");
+    assert!(text.starts_with("RED") && !text.contains("io_timeout = 10"), "{text}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_conflict_names_both_files_and_the_limit_that_must_give() {
+    let folder = files("conflict");
+    let paths = folder.join("two-files/paths.toml");
+    edit(&paths, "240s", "170s");
+    let (text, remedies) = red(&folder, "two-files --seeds 6");
+    assert_has(&text, &["No safe setting that leaselab tried passes both scenarios. paths conflicts with array."]);
+    let unmet = &remedies[0]["unmet"][0];
+    assert_eq!([&unmet["scenario"], &unmet["conflicts_with"][0]], ["paths", "array"]);
+    edit(&paths, "170s", &format!("{}s", unmet["needed_max_downtime_seconds"]));
+    let settings = remedies[0]["set"].as_str().map_or(String::new(), |it| format!("--set {it}"));
+    run(&folder, &format!("gate two-files --seeds 6 {settings}"), 0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_file_that_overrides_a_setting_of_the_remedy_is_named() {
+    let folder = files("override");
+    run(&folder, "scenario new --product libvirt --storage fc -o leases/", 0);
+    edit(&folder.join("leases/host-dies.toml"), "[expect]", "[cluster]\nio_timeout = 9\n[expect]");
+    assert_has(&red(&folder, "leases --seeds 4").0, &["into leases/cluster.toml. Also change io_timeout in host-dies"]);
+}
+
+#[test]
+fn some_gates_search_no_remedy() {
+    let folder = files("no-search");
+    for arguments in ["west --fail-fast", "west --property I-UP"] {
+        assert_eq!(red(&folder, &format!("{arguments} --seeds 1")).1, [] as [Value; 0], "{arguments}");
+    }
+}
+
+#[test]
+fn a_warning_stands_once_with_its_files() {
+    let folder = files("warnings");
+    let text = unwrapped(&run(&folder, "gate two-files --seeds 1 --set no_path_retry=33 --property I-EX", 0));
+    assert_eq!(text.matches("I/O waits so long").count(), 1, "{text}");
+    assert_has(&text, &["array, paths: Warning: I/O waits so long"]);
+    let text = run(&folder, "gate two-files --seeds 1 --set no_path_retry=26", 0);
+    assert!(text.contains("\npaths: To fail for such harm, add [\"kill\"]"), "{text}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn equal_names_get_their_directories() {
+    let folder = files("names");
+    let (text, remedies) = red(&folder, "east west two-files/array.toml --seeds 2 --junit g.xml");
+    assert_has(&text, &["west/outage FAILED", "east/outage 2 0", " array 2 0"]);
+    assert_has(&read(&folder.join("g.xml")), &["name=\"east/outage\"", "name=\"west/outage\"", "name=\"array\""]);
+    assert_eq!(remedies[0]["scenarios"], json!(["west/outage"]));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_plain_file_does_not_join_two_clusters() {
+    let folder = files("apart");
+    for name in ["one", "two"] {
+        run(&folder, &format!("scenario new --product libvirt --storage fc -o {name}/"), 0);
+    }
+    std::fs::write(folder.join("a.toml"), run(&folder, "scenario show one/controller-failover.toml", 0)).unwrap();
+    let sizes =
+        |remedies: Vec<Value>| remedies.iter().map(|it| it["scenarios"].as_array().unwrap().len()).collect::<Vec<_>>();
+    assert_eq!(sizes(red(&folder, "a.toml one two --seeds 4").1), [1, 3, 3]);
+    let (text, remedies) = red(&folder, "a.toml one --seeds 4 --set io_timeout=11,kill_grace=30");
+    assert_has(&text, &["They also need kill_grace=30 from --set."]);
+    assert_eq!(sizes(remedies), [4]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_long_io_timeout_for_sanlock_5_comes_with_its_watchdog_timeout() {
+    let folder = files("newcomer");
+    edit(&folder.join("west/outage.toml"), "sanlock_3_8_5", "sanlock_5_1");
+    edit(&folder.join("west/outage.toml"), "\"90s\"", "\"190s\"");
+    let (text, remedies) = red(&folder, "west --seeds 4");
+    assert_has(&text, &["`watchdog_fire_timeout = 70`"]);
+    confirm(&folder, &remedies[0]);
+}

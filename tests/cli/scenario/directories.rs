@@ -1,0 +1,118 @@
+//! The gate of a cluster, as `scenario new` and `scenario import` write it into a directory.
+
+use crate::support::{assert_has, assert_misuse, depth, folder, is_misuse, json, leaselab_in, read, root, run, sample};
+use harness::internal::input::selection::load_file;
+use scenarios::{Scenario, Settings};
+use std::path::Path;
+use tune::hazard::hazards;
+
+/// Each product with each of its kinds of storage.
+const CLUSTERS: [(&str, &str); 11] = [
+    ("libvirt", "iscsi"),
+    ("ovirt", "iscsi"),
+    ("lvm", "iscsi"),
+    ("ovirt-hosted", "fc"),
+    ("ovirt", "nfs"),
+    ("ovirt", "fc"),
+    ("libvirt", "nfs"),
+    ("ovirt-hosted", "iscsi"),
+    ("lvm", "fc"),
+    ("libvirt", "fc"),
+    ("ovirt-hosted", "nfs"),
+];
+
+/// Writes the remedy of a red gate into `cluster.toml`, and gates the directory with other seeds.
+fn follow_remedy(folder: &Path, seeds: u64) {
+    run(folder, &format!("gate leases --seeds {seeds} --json red.json --force"), 1);
+    let (remedies, file) = (json(&folder.join("red.json"))["remedies"].clone(), folder.join("leases/cluster.toml"));
+    assert!(remedies.as_array().unwrap().len() == 1 && remedies[0]["unmet"] == serde_json::json!([]), "{remedies}");
+    let settings = remedies[0]["set"].as_str().unwrap().parse::<Settings>().unwrap();
+    let old = load_file(&file).unwrap();
+    let new = old.to_judge_with(&settings).unwrap();
+    let kinds = |it: &Scenario| hazards(it, it.profile.unwrap()).iter().map(|hazard| hazard.kind).collect::<Vec<_>>();
+    assert!(kinds(&new).iter().all(|kind| kinds(&old).contains(kind)), "{settings}");
+    assert_eq!(new.forbidden(), old.forbidden());
+    std::fs::write(file, new.text).unwrap();
+    run(folder, &format!("gate leases --seeds 5000..{}", 5000 + seeds), 0);
+}
+
+/// Returns the timeouts that `tune` recommends for the outage of a directory, as `--set` takes them.
+fn timeouts_of_tune(folder: &Path, options: &str) -> String {
+    run(folder, &format!("tune --length 90s {options} --scenario tuned.toml --force -q"), 0);
+    let text = read(&folder.join("tuned.toml"));
+    let value =
+        |key: &str| text.lines().find_map(|line| Some(format!("{key}={}", line.strip_prefix(&format!("{key} = "))?)));
+    ["io_timeout", "no_path_retry", "soft", "timeo", "retrans", "kill_command"]
+        .map(value)
+        .into_iter()
+        .flatten()
+        .collect::<Vec<_>>()
+        .join(",")
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_directory_is_green_with_its_remedy_and_survives_with_the_timeouts_of_tune() {
+    let all = ["3.8.5", "5.1.1"].into_iter().flat_map(|release| CLUSTERS.map(|cluster| (cluster, release)));
+    for ((product, storage), release) in sample(all, 13) {
+        let folder = folder(&format!("directory-{product}-{storage}-{release}"));
+        let (options, seeds) = (format!("--product {product} --storage {storage} --release {release}"), depth(6, 40));
+        run(&folder, &format!("scenario new {options} -o leases/"), 0);
+        let (files, tuned) =
+            ("leases/controller-failover.toml leases/storage-lost.toml", timeouts_of_tune(&folder, &options));
+        run(&folder, &format!("gate {files} --seeds {seeds} --fail-fast --set {tuned}"), 0);
+        follow_remedy(&folder, seeds);
+    }
+}
+
+#[test]
+fn a_directory_has_the_failures_of_its_product() {
+    let folder = folder("directory-files");
+    for (product, more) in
+        [("ovirt", &["management-network-lost", "migration-in-outage"][..]), ("libvirt", &[]), ("lvm", &[])]
+    {
+        run(&folder, &format!("scenario new --product {product} --storage fc -o {product}/"), 0);
+        let failures = ["controller-failover", "storage-lost", "host-dies"].iter().chain(more);
+        assert_eq!(folder.join(product).read_dir().unwrap().count(), failures.clone().count() + 1);
+        for name in failures {
+            let file = folder.join(format!("{product}/{name}.toml"));
+            assert!(read(&file).lines().count() < 25 && !load_file(&file).unwrap().script.is_empty(), "{name}");
+        }
+    }
+}
+
+#[test]
+fn no_file_is_written_unless_all_can_be() {
+    let folder = folder("directory-exists");
+    std::fs::write(folder.join("host-dies.toml"), "# Mine.\n").unwrap();
+    assert_misuse(
+        &leaselab_in(&folder, "scenario new --product lvm --storage fc -o ."),
+        &["host-dies.toml", "--force"],
+    );
+    assert_eq!((folder.read_dir().unwrap().count(), read(&folder.join("host-dies.toml")).as_str()), (1, "# Mine.\n"));
+    assert_misuse(&leaselab_in(&folder, "scenario new -o ."), &["expected --product and --storage"]);
+    assert_misuse(
+        &leaselab_in(&folder, "scenario new cluster --product ovirt --storage fc -o ."),
+        &["a file for the kind cluster"],
+    );
+    is_misuse("scenario new lvm-paths-lost --product ovirt --storage fc", &["expected one of the kinds", "host-dies"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_imported_cluster_is_green_with_its_remedy() {
+    for name in ["ovirt", "incus"] {
+        let (folder, files) = (folder(&format!("directory-of-{name}")), root().join("tests/data").join(name));
+        let written = leaselab_in(&folder, &["scenario", "import", files.to_str().unwrap(), "-o", "leases/"]);
+        assert_has(&crate::support::stdout(&written), &["leaselab gate leases"]);
+        follow_remedy(&folder, 4);
+    }
+}
+
+#[test]
+fn an_incident_is_no_running_cluster() {
+    let (folder, files) = (folder("directory-of-incident"), root().join("tests/data/samples/incident"));
+    let refused = leaselab_in(&folder, &["scenario", "import", files.to_str().unwrap(), "-o", "leases/"]);
+    assert_misuse(&refused, &["running cluster", "found a failure"]);
+    assert!(!folder.join("leases").exists());
+}

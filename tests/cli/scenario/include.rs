@@ -1,0 +1,155 @@
+//! Files that share a cluster through `include`.
+
+use crate::support::users_file::UsersFile;
+use crate::support::{assert_has, assert_misuse, folder, json, leaselab_in, leaselab_reading, read, run};
+use harness::internal::input::selection::load_file;
+use proptest::prelude::*;
+use scenarios::{Case, RunRequest, Scenario};
+use std::path::{Path, PathBuf};
+
+const INCLUDE: &str = "include = 'cluster.toml'\n";
+const CLUSTER: &str = "# Our cluster.\n[run]\nprofile = 'sanlock_3_8_5'\nduration = '300s'\nheal = false\n\
+                       [cluster]\nio_timeout = 10\n[[host]]\nlabel = 'a'\n[[host]]\nlabel = 'b'\n\
+                       [[storage]]\nno_path_retry = 16\n[[resource]]\nname = 'db'\n\
+                       [[vm]]\nname = 'db'\non = 'a'\nlease = 'db'\n[expect]\nnever = ['reset']\n";
+const OUTAGE: &str = "[[event]]\nat = '80s'\ndo = 'cut'\nlasts = '90s'\n[expect]\nnever = ['kill']\n";
+
+fn with_files(test: &str, own: &str) -> PathBuf {
+    let folder = folder(&format!("include-{test}"));
+    write(&folder, "cluster.toml", CLUSTER);
+    write(&folder, "my.toml", format!("{INCLUDE}{own}"));
+    folder
+}
+
+fn write(folder: &Path, name: &str, content: impl AsRef<[u8]>) {
+    std::fs::write(folder.join(name), content).unwrap();
+}
+
+fn shown(folder: &Path) -> Scenario {
+    Scenario::parse("my", "my.toml", &run(folder, "scenario show my.toml", 0)).unwrap()
+}
+
+#[test]
+fn the_including_file_wins_key_by_key() {
+    let own = "[cluster]\nio_timeout = 12\n[[storage]]\nno_path_retry = 4\n[[host]]\nlabel = 'b'\nstarts = '9s'\n\
+               [[host]]\nlabel = 'c'\n[expect]\nnever = ['kill']\n";
+    let merged = shown(&with_files("wins", own));
+    let expected = CLUSTER
+        .replace("io_timeout = 10", "io_timeout = 12")
+        .replace("retry = 16", "retry = 4")
+        .replace("label = 'b'\n", "label = 'b'\nstarts = '9s'\n[[host]]\nlabel = 'c'\n")
+        .replace("'reset'", "'kill'");
+    let expected = Scenario::parse("my", "my.toml", &expected).unwrap();
+    assert_eq!(
+        (&merged.hosts, &merged.storages, merged.forbidden()),
+        (&expected.hosts, &expected.storages, expected.forbidden())
+    );
+}
+
+#[test]
+fn an_error_names_its_own_file_and_line() {
+    let folder = with_files("errors", "");
+    let nested = format!("{INCLUDE}{CLUSTER}");
+    for (own, cluster, parts) in [
+        (format!("{INCLUDE}[cluster]\n\nio_timeout = 'x'\n"), CLUSTER, ["my.toml:4:", "io_timeout"]),
+        (INCLUDE.to_owned(), &CLUSTER.replace("on = 'a'", "on = 'z'"), ["cluster.toml:18:", "\"z\""]),
+        (INCLUDE.to_owned(), "[run]\n\n[run", ["cluster.toml:3:", "expected TOML"]),
+        (INCLUDE.to_owned(), &nested, ["cluster.toml:1:", "expected none in a file that my.toml includes"]),
+        (INCLUDE.to_owned(), "\n", ["my.toml:1:", "found nothing in cluster.toml"]),
+        (format!("{INCLUDE}[[host]]\nstarts = '1s'\n"), CLUSTER, ["my.toml:2:", "which of the 2 included ones"]),
+        ("\ninclude = 'other.toml'\n".to_owned(), CLUSTER, ["my.toml:2:", "other.toml: cannot read it"]),
+        ("include = ['cluster.toml']\n".to_owned(), CLUSTER, ["my.toml:1:", "the path of one file"]),
+        (format!("[run]\n{INCLUDE}"), CLUSTER, ["my.toml:2:", "above the first table"]),
+    ] {
+        write(&folder, "my.toml", own);
+        write(&folder, "cluster.toml", cluster);
+        assert_misuse(&leaselab_in(&folder, "simulate my.toml"), &parts);
+    }
+    assert_misuse(&leaselab_reading(INCLUDE.as_bytes(), "simulate -"), &["standard input:1:", "scenario show"]);
+}
+
+#[test]
+fn both_files_may_be_saved_as_people_save_them() {
+    let folder = with_files("saved", OUTAGE);
+    let clean = shown(&folder).text;
+    let utf_16 = |text: &str| format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>();
+    write(&folder, "cluster.toml", utf_16(&CLUSTER.replace('\n', "\r\n")));
+    write(&folder, "my.toml", format!("\u{feff}{INCLUDE}{OUTAGE}").replace('\n', "\r\n"));
+    assert_eq!(shown(&folder).text, clean);
+}
+
+#[test]
+fn an_included_file_is_no_scenario_and_no_output() {
+    let folder = with_files("unrun", "");
+    for words in [".", "cluster.toml my.toml"] {
+        let text = run(&folder, &format!("gate {words} --seeds 1 --json ../include-unrun.json --force"), 0);
+        assert!(!text.contains("cluster"), "{text}");
+        let results = json(&folder.join("../include-unrun.json"));
+        assert!(results["unused_files"].is_null() && results["harm"].as_array().unwrap().len() == 1, "{results}");
+    }
+    assert_misuse(&leaselab_in(&folder, "simulate my.toml --seed 0 --trace cluster.toml --force"), &["cluster.toml"]);
+    assert_eq!(read(&folder.join("cluster.toml")), CLUSTER);
+}
+
+#[test]
+fn a_trace_and_a_shard_need_neither_file() {
+    let folder = with_files("stored", OUTAGE);
+    run(&folder, "simulate my.toml --seed 0 --trace my.trace -q", 1);
+    run(&folder, "simulate my.toml --seeds 2 --shard 1/1 --json part.json -q", 1);
+    ["my.toml", "cluster.toml"].iter().for_each(|name| std::fs::remove_file(folder.join(name)).unwrap());
+    assert_has(&run(&folder, "replay my.trace -q", 0), &["db was killed"]);
+    assert_has(&run(&folder, "merge part.json", 1), &["I-UP"]);
+}
+
+#[test]
+fn expect_edits_only_the_including_file() {
+    let folder = with_files("expect", OUTAGE);
+    run(&folder, "expect my.toml cluster.toml --seeds 1", 0);
+    let own = read(&folder.join("my.toml"));
+    assert!(own.starts_with(INCLUDE) && own.contains("I-UP = 0") && !own.contains("[[host]]"), "{own}");
+    assert_eq!(read(&folder.join("cluster.toml")), CLUSTER);
+    run(&folder, "simulate my.toml --seed 0 -q", 0);
+}
+
+#[test]
+fn the_library_reads_both_files() {
+    let folder = with_files("library", OUTAGE);
+    let gate = |settings| leaselab::Gate::new([&folder]).seeds(0..1).set(settings).run().unwrap().is_green();
+    assert!(!gate("io_timeout=10") && gate("io_timeout=16,no_path_retry=26"));
+    let parsed = load_file(&folder.join("my.toml")).unwrap();
+    assert!(!leaselab::Gate::new([parsed]).seeds(0..1).run().unwrap().is_green());
+}
+
+/// Returns the digest and the verdict of a run.
+fn outcome(scenario: &Scenario, seed: u64) -> (u64, bool) {
+    let outcome = RunRequest::of(&Case::new(scenario, scenario.profile.unwrap(), seed)).run().outcome;
+    (outcome.digest, outcome.verdict.holds())
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(24))]
+
+    /// `places` deals each line to the included file, to the including one, or to both.
+    #[test]
+    #[ignore = "slow"]
+    fn two_files_run_like_the_one_that_is_shown(number in 0..1000_u64, places in prop::collection::vec(0..3, 32), seed in 0..9_u64) {
+        let whole = UsersFile::new(number).text();
+        let Ok(original) = Scenario::parse("my", "my.toml", &whole) else { return Ok(()) };
+        let part = |own: i32| {
+            let is_there = |(line, place): &(&str, &i32)| **place == own || **place == 2 && (own == 0 || !line.starts_with("event"));
+            whole.lines().zip(&places).filter(is_there).map(|(line, _)| format!("{line}\n")).collect::<String>()
+        };
+        let folder = with_files("property", &part(1));
+        write(&folder, "cluster.toml", format!("# Shared.\n{}", part(0)));
+        let included = load_file(&folder.join("my.toml")).unwrap();
+        prop_assert_eq!(outcome(&included, seed), outcome(&shown(&folder), seed));
+        prop_assert_eq!(outcome(&included, seed), outcome(&original, seed));
+    }
+}
+
+#[test]
+fn a_storage_that_a_wrong_name_adds_gets_a_warning() {
+    let folder = with_files("idle", "[[storage]]\nname = 'san'\nno_path_retry = 2\n");
+    let output = leaselab_in(&folder, "gate my.toml --seeds 1");
+    assert_has(&crate::support::printed(&output), &["no lease and no VM uses that storage"]);
+}

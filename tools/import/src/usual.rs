@@ -1,0 +1,139 @@
+//! Writes the usual failures of a cluster, as files that include its description.
+//!
+//! Their times fit any io_timeout up to 29 s, so that a user can change the settings and leave these files alone.
+
+use crate::toml_string;
+use scenarios::{Product, Scenario};
+use tune::statement::product_of;
+
+/// The name of the file that describes the cluster.
+pub const CLUSTER_FILE: &str = "cluster.toml";
+/// The downtime that a well-set cluster stays below.
+pub const MAX_DOWNTIME: &str = "\"300s\"";
+/// For how long all hosts lose their storage, in seconds.
+const OUTAGE: u64 = 90;
+/// A fault begins within so many seconds, and so at any moment between two renewals.
+const SPREAD: u64 = 60;
+/// The seconds from the last moment of a fault to the end of a run.
+const AFTERMATH: u64 = 420;
+/// The seconds from the first moment of a fault to a start that surely finds the lease free.
+const LATE_START: u64 = 270;
+
+/// Returns the second from which on faults may begin, because all hosts have joined, and all VMs run.
+fn first_fault(cluster: &Scenario) -> u64 {
+    let joins = 60 * (cluster.lockspaces.len() as u64 + 2);
+    let scripted = cluster.script.iter().map(|event| event.at.high.div_ceil(1_000_000)).max().unwrap_or(0);
+    joins + scripted + if cluster.hosted.is_some() { 180 } else { 0 }
+}
+
+/// Returns the `duration` that the failures need, as a value in TOML.
+pub fn duration(cluster: &Scenario) -> String {
+    format!("\"{}s\"", first_fault(cluster) + SPREAD + AFTERMATH)
+}
+
+/// Whether anything in the failures brings a lost VM or volume back, so that its downtime can have a limit.
+pub fn has_takeover(cluster: &Scenario) -> bool {
+    product_of(cluster).is_some() && cluster.hosts.len() > 1
+}
+
+/// Returns the name and the text of each failure's file.
+pub fn failures(cluster: &Scenario) -> Vec<(&'static str, String)> {
+    let (first, victim) = (first_fault(cluster), victim(cluster));
+    let label = |host: u8| toml_string(&cluster.hosts[usize::from(host)].label);
+    let (host, others) =
+        (label(victim), (0..cluster.hosts.len() as u8).filter(|it| *it != victim).map(label).collect::<Vec<_>>());
+    let fault = |lines: &str| format!("[[event]]\nat = \"{first}s..{}s\"\n{lines}\n", first + SPREAD);
+    let of_victim = |lines: &str| fault(&format!("host = {host}\n{lines}"));
+    let file = |title: &str, rest: String| format!("# {title}\ninclude = \"{CLUSTER_FILE}\"\n\n{}\n", rest.trim_end());
+    let (outage, no_loss) =
+        (format!("do = \"cut\"\nlasts = \"{OUTAGE}s\"\n"), "[expect]\nnever = [\"kill\", \"reset\"]\n");
+    let by_hand = takeover_by_hand(cluster, victim, &others, first);
+
+    let mut all = vec![
+        (
+            "controller-failover",
+            file(
+                "All hosts wait while the storage changes its controller.",
+                format!("# Put the longest time of your storage here.\n{}{no_loss}", fault(&outage)),
+            ),
+        ),
+        (
+            "storage-lost",
+            file(
+                "One host loses its storage for good. It must not be reset.",
+                format!("{}{by_hand}[expect]\nnever = [\"reset\"]\n", of_victim("do = \"cut\"\n")),
+            ),
+        ),
+        (
+            "host-dies",
+            file("A host loses power for good.", format!("{}{by_hand}{no_loss}", of_victim("do = \"power-loss\"\n"))),
+        ),
+    ];
+    if !matches!(product_of(cluster), Some(Product::Ovirt | Product::OvirtHosted)) {
+        return all;
+    }
+    let no_downtime = "[expect]\nmax_downtime = \"0s\"\n";
+    all.push((
+        "management-network-lost",
+        file(
+            "The manager cannot reach a healthy host. Its VMs must keep running.",
+            of_victim("do = \"cut-link\"\n") + no_downtime,
+        ),
+    ));
+    if let Some((vm, other)) = cluster.vms.iter().find(|vm| vm.on == victim && !vm.is_external).zip(others.first()) {
+        let migration = format!(
+            "[[event]]\nat = \"{}s\"\nhost = {host}\ndo = \"migrate-vm\"\nvm = {}\nto = {other}\nlasts = \"{}s\"\n\n",
+            first - 10,
+            toml_string(&vm.name),
+            SPREAD + 15
+        );
+        let title = "The storage changes its controller while a VM moves to another host.";
+        all.push(("migration-in-outage", file(title, format!("{migration}{}{no_loss}", fault(&outage)))));
+    }
+    all
+}
+
+/// Returns the host that fails. It has something to lose, but if possible neither a storage nor the manager depends on it.
+fn victim(cluster: &Scenario) -> u8 {
+    let rank = |host: &u8| {
+        let is_used = cluster.vms.iter().any(|vm| vm.on == *host) || !volumes_on(cluster, *host).is_empty();
+        let serves = (0..cluster.storages.len()).any(|storage| cluster.server(storage).is_some_and(|it| it.0 == *host));
+        let runs_manager = cluster.hosted.is_some_and(|hosted| cluster.vms[usize::from(hosted.vm)].on == *host);
+        (serves, !is_used, runs_manager)
+    };
+    (0..cluster.hosts.len() as u8).min_by_key(rank).unwrap_or(0)
+}
+
+/// Returns the name of each volume that a host activates first, and whether another host stands by for it.
+fn volumes_on(cluster: &Scenario, host: u8) -> Vec<(String, bool)> {
+    let own = cluster.lvm.volumes.iter().filter(|volume| volume.on == Some(host));
+    let name = |volume: &scenarios::VolumePlan| {
+        format!("{}/{}", cluster.lvm.groups[usize::from(volume.group)].name, volume.name)
+    };
+    own.map(|volume| (name(volume), volume.standby.iter().any(|it| *it != host))).collect()
+}
+
+/// Returns the events by which a person brings the VMs and volumes of a lost host to the `others`. Empty: a manager or
+/// a standby host does that.
+fn takeover_by_hand(cluster: &Scenario, victim: u8, others: &[String], first: u64) -> String {
+    let vms = cluster.vms.iter().filter(|vm| vm.on == victim && !cluster.has_manager());
+    let vms = vms.map(|vm| format!("do = \"start-vm\"\nvm = {}", toml_string(&vm.name)));
+    let volumes = volumes_on(cluster, victim).into_iter().filter(|(_, has_standby)| !has_standby);
+    let orders = vms
+        .chain(volumes.map(|(name, _)| format!("do = \"activate\"\nvolume = {}", toml_string(&name))))
+        .collect::<Vec<_>>();
+    let events = |comment: &str, host: &String, at: u64| {
+        let event = |order: &String| format!("[[event]]\nat = \"{at}s\"\nhost = {host}\n{order}\n\n");
+        format!("# A person or a script takes over. {comment}\n{}", orders.iter().map(event).collect::<String>())
+    };
+    match others {
+        _ if orders.is_empty() => String::new(),
+        [] => String::new(),
+        [only] => events("The lease must be free by then.", only, first + LATE_START),
+        // If the early attempt succeeds, a second one on the same host would never happen.
+        [early, late, ..] => {
+            events("So early, sanlock refuses that, or waits until the lease has expired.", early, first + SPREAD + 5)
+                + &events("This attempt succeeds unless the first one has.", late, first + LATE_START)
+        }
+    }
+}
