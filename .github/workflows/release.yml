@@ -20,7 +20,7 @@ jobs:
           version=$(cargo metadata --no-deps --format-version 1 | sed -n 's/.*"name":"leaselab","version":"\([^"]*\)".*/\1/p')
           test "v$version" = "$GITHUB_REF_NAME"
       - run: rustup target add wasm32-unknown-unknown
-      - run: .ci/package
+      - run: .ci/package --with-sources
       - env:
           GH_TOKEN: ${{ github.token }}
         run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file <(sed -n "/^## ${GITHUB_REF_NAME#v}/,/^## /{/^## /d;p}" CHANGELOG.md) target/packages/*
