@@ -12,6 +12,7 @@ use crate::{Global, disks, process, scsi, text, with_errno};
 use core::slice::from_raw_parts;
 
 const EINTR: i64 = -4;
+const EIO: i64 = -5;
 const EMFILE: i64 = -24;
 const ENOTTY: i64 = -25;
 const O_CREAT: i32 = 0o100;
@@ -25,18 +26,28 @@ unsafe extern "C" {
     fn fdopen(file: i32, mode: *const u8) -> usize;
 }
 
-/// The descriptors that are connected to wdmd, one bit for each of the first simulated ones. Its messages are so short
-/// that calls on them neither wait nor are cut.
-static TO_WDMD: Global<u128> = Global::new(0);
+/// The descriptors of the watchdog device and of connections to wdmd, one bit for each of the first simulated ones.
+/// Their messages are so short that calls on them neither wait nor are cut.
+static TO_WATCHDOG: Global<u128> = Global::new(0);
 
-/// Returns the bit of a descriptor in [`TO_WDMD`].
+/// Returns the bit of a descriptor in [`TO_WATCHDOG`].
 fn bit_of(file: i32) -> u128 {
     1_u128.checked_shl((file - FIRST_DESCRIPTOR) as u32).unwrap_or(0)
 }
 
 /// Whether a mishap of this kind strikes a call on a connection between sanlock and a client.
 unsafe fn strikes_connection(file: i32, mishap: Mishap) -> bool {
-    TO_WDMD.get() & bit_of(file) == 0 && strikes(mishap)
+    TO_WATCHDOG.get() & bit_of(file) == 0 && strikes(mishap)
+}
+
+unsafe fn strikes_watchdog(file: i32) -> bool {
+    TO_WATCHDOG.get() & bit_of(file) != 0 && strikes(Mishap::Watchdog)
+}
+
+unsafe fn open_watchdog() -> i32 {
+    let file = if strikes(Mishap::Watchdog) { with_errno(EIO) } else { ask_with_errno(Call::OpenWatchdog, 0) };
+    TO_WATCHDOG.set(TO_WATCHDOG.get() | bit_of(file));
+    file
 }
 
 /// Asks the kernel for a new descriptor like [`ask_with_errno`], unless the process is to run out of descriptors.
@@ -46,6 +57,9 @@ unsafe fn new_descriptor(call: Call, argument: i32) -> i32 {
 
 /// Receives from a simulated descriptor. The bytes come with the kernel's reply.
 unsafe fn receive(file: i32, bytes: *mut u8, length: usize, flags: i32) -> isize {
+    if strikes_watchdog(file) {
+        return with_errno(EIO) as isize;
+    }
     let result = ask(Call::Receive, &[file.into(), length as i64, flags.into()], &[]);
     bytes.copy_from(reply().as_ptr(), reply().len());
     with_errno(result) as isize
@@ -53,6 +67,9 @@ unsafe fn receive(file: i32, bytes: *mut u8, length: usize, flags: i32) -> isize
 
 /// Sends to a simulated descriptor. After one success, further bytes for it need no reply of their own.
 unsafe fn transmit(file: i32, bytes: *const u8, length: usize) -> isize {
+    if strikes_watchdog(file) {
+        return with_errno(EIO) as isize;
+    }
     let bytes = if bytes.is_null() { &[] } else { from_raw_parts(bytes, length) };
     if WRITABLE.get() == Some(file) {
         post(Call::SendMore, &[file.into()], bytes);
@@ -93,7 +110,7 @@ replace! {
             // The empty file is opened read-only, and only supplies a descriptor.
             disk @ Some(_) => disks::remember_disk(original(path, 0, 0), disk),
             None if is_simulated_path(text(path)) => open_text(Call::FileText, text(path)),
-            None if text(path) == b"/dev/watchdog" => ask_with_errno(Call::OpenWatchdog, 0),
+            None if text(path) == b"/dev/watchdog" => open_watchdog(),
             None if text(path).ends_with(b".gcda") => crate::channel::open_counters(text(path)),
             None if flags & O_CREAT != 0 => new_memory_file(),
             None => original(path, flags, mode),
@@ -133,9 +150,9 @@ replace! {
     // Passes the path in the `sockaddr_un` to the kernel, as `bind` does.
     fn connect(file: i32, address: *const u8, length: u32) -> i32 {
         if text(address.add(2)).ends_with(b"/wdmd.sock") {
-            TO_WDMD.set(TO_WDMD.get() | bit_of(file));
+            TO_WATCHDOG.set(TO_WATCHDOG.get() | bit_of(file));
         }
-        with_errno(ask(Call::Connect, &[file.into()], text(address.add(2))))
+        with_errno(if strikes_watchdog(file) { EIO } else { ask(Call::Connect, &[file.into()], text(address.add(2))) })
     }
     // Does nothing and reports success: `bind` has already made the socket listen.
     fn listen(file: i32, backlog: i32) -> i32 { 0 }
@@ -229,7 +246,7 @@ replace! {
         if !is_simulated(file) {
             return original!(close: fn(i32) -> i32)(disks::remember_disk(file, None));
         }
-        TO_WDMD.set(TO_WDMD.get() & !bit_of(file));
+        TO_WATCHDOG.set(TO_WATCHDOG.get() & !bit_of(file));
         WRITABLE.set(None);
         post(Call::Close, &[file.into()], &[]);
         0
@@ -245,6 +262,9 @@ replace! {
         if request == scsi::SG_IO {
             let Some(disk) = disks::disk_of(file) else { return with_errno(ENOTTY) };
             return scsi::pass_through(file, disk, &mut *argument.cast());
+        }
+        if strikes_watchdog(file) {
+            return with_errno(EIO);
         }
         let seconds = argument.cast::<i32>();
         let given = seconds.as_ref().map_or(0, |seconds| i64::from(*seconds));

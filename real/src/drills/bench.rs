@@ -3,7 +3,8 @@
 //!
 //! A drill names a host by a letter, and a process by its host and a label: `A.daemon`, `A.wdmd`, or `A.1` for a client.
 
-use super::{Flaw, Trouble};
+use super::holders::{Leases, Request, two_owners};
+use super::{Flaw, IoTrouble, Trouble};
 use crate::build::Sanlock;
 use crate::protocol::padded;
 use crate::system::call::Order;
@@ -23,8 +24,9 @@ const SECTOR: u32 = 512;
 const SECTORS: u64 = 1 << 19;
 const EIO: i64 = -5;
 const SIGKILL: i32 = 9;
-/// How many lines of the daemons' logs are kept.
-const LOG_LINES: usize = 20;
+/// How many lines of each log of sanlock and of wdmd are kept.
+const LOG_LINES: usize = 12;
+const WDMD_LOG_LINES: usize = 4;
 
 /// Why a drill cannot go on.
 pub(super) struct Stop {
@@ -67,6 +69,9 @@ pub(super) struct Process {
     pub(super) is_held: bool,
     /// Whether it survives all signals but SIGKILL.
     pub(super) ignores_signals: bool,
+    pub(super) leases: Leases,
+    /// The call that it has not returned from.
+    pub(super) request: Option<Request>,
     usage: Option<Usage>,
 }
 
@@ -99,6 +104,7 @@ pub(super) struct Bench<'a> {
     pub(super) now: u64,
     /// The trouble of this round, and at which of its places it strikes. For an I/O: how many places are left.
     planned: Option<(Trouble, u32)>,
+    disturbed_until: u64,
     /// The step that is under way.
     pub(super) step: &'static str,
     /// The step in which the trouble that was last planned has struck, if it has.
@@ -109,8 +115,10 @@ pub(super) struct Bench<'a> {
     pub(super) transcript: Vec<String>,
     /// How many lines of the transcript precede the rounds.
     pub(super) first_steps: usize,
-    /// The last lines that the daemons have printed.
-    pub(super) log: VecDeque<String>,
+    /// The last lines that each daemon has printed, by its host and label.
+    logs: BTreeMap<(&'static str, &'static str), VecDeque<String>>,
+    /// The kills by a daemon and the resets, in words.
+    pub(super) losses: Vec<String>,
 }
 
 fn is_daemon(label: &str) -> bool {
@@ -124,9 +132,24 @@ pub(super) fn bytes_of(runs: &[Run]) -> Vec<u8> {
 
 impl<'a> Bench<'a> {
     pub(super) fn new(sanlock: &'a Sanlock) -> Bench<'a> {
-        let (hosts, disks, transcript, log) = Default::default();
-        let (now, (planned, step, struck, has_deviated, first_steps)) = (1_000 * SECOND, Default::default());
-        Bench { sanlock, hosts, disks, now, planned, step, struck, has_deviated, transcript, first_steps, log }
+        let (hosts, disks, transcript, logs, losses) = Default::default();
+        let (now, (planned, disturbed_until, step, struck, has_deviated, first_steps)) =
+            (1_000 * SECOND, Default::default());
+        Bench {
+            sanlock,
+            hosts,
+            disks,
+            now,
+            planned,
+            disturbed_until,
+            step,
+            struck,
+            has_deviated,
+            transcript,
+            first_steps,
+            logs,
+            losses,
+        }
     }
 
     /// Returns a host. It boots when it is first named.
@@ -151,8 +174,8 @@ impl<'a> Bench<'a> {
     ) -> Result<(), Stop> {
         let id = self.host(host).kernel.start(program, words)?;
         self.host(host).processes.insert(label, Process { id, ..Process::default() });
-        if (host, label) == ("A", "1")
-            && let Some((Trouble::Client(mishap), nth)) = self.planned.filter(|_| self.struck.is_none())
+        if let Some((trouble, nth)) = self.planned.filter(|_| host == "A" && self.struck.is_none())
+            && let Some((_, mishap)) = trouble.failing_call().filter(|(failing, _)| *failing == label)
         {
             self.host(host).kernel.order(id, Order::Fail(mishap, nth));
         }
@@ -163,13 +186,18 @@ impl<'a> Bench<'a> {
     pub(super) fn plan(&mut self, planned: Option<(Trouble, u32)>) {
         self.struck = self.struck.filter(|_| planned.is_none());
         let ended = std::mem::replace(&mut self.planned, planned).map(|(trouble, _)| (trouble, 0));
-        let (label, order) = match planned.or(ended) {
-            Some((Trouble::Daemon(mishap), nth)) => ("daemon", Order::Fail(mishap, nth)),
-            Some((Trouble::Client(mishap), nth)) => ("1", Order::Fail(mishap, nth)),
-            _ => return,
-        };
+        let Some((trouble, nth)) = planned.or(ended) else { return };
+        let Some((label, mishap)) = trouble.failing_call() else { return };
         let Host { kernel, processes, .. } = self.host("A");
-        processes.get(label).into_iter().for_each(|process| kernel.order(process.id, order));
+        processes.get(label).into_iter().for_each(|process| kernel.order(process.id, Order::Fail(mishap, nth)));
+    }
+
+    /// Returns the last lines of each daemon's log, each with its daemon.
+    pub(super) fn logs(&self) -> Vec<String> {
+        let lines = |((host, label), log): (&(&str, &str), &VecDeque<String>)| {
+            log.iter().map(|line| format!("{host}.{label}: {line}")).collect::<Vec<_>>()
+        };
+        self.logs.iter().flat_map(lines).collect()
     }
 
     /// Returns what each process uses that runs. A client's memory is left out, because drills do not free the results
@@ -198,13 +226,32 @@ impl<'a> Bench<'a> {
                 let has_run = kernel.run_one_thread(&|thread| !is_held(thread.process));
                 let notes = std::mem::take(&mut kernel.notes);
                 let is_at_rest = notes.is_empty();
+                let has_reply = notes.iter().any(|(_, note)| matches!(note, Note::Returned { .. }));
                 notes.into_iter().for_each(|(thread, note)| self.handle_note(name, thread.process, note));
+                if has_reply {
+                    self.check_exclusion()?;
+                }
                 if !has_run? && is_at_rest {
                     break;
                 }
             }
         }
         Ok(())
+    }
+
+    /// If an I/O has just gone wrong, waits until it is over, and the daemon has had time to repeat it.
+    pub(super) fn drain(&mut self) -> Result<(), Stop> {
+        self.pass_until(self.disturbed_until, &|_| false).map(drop)
+    }
+
+    fn check_exclusion(&self) -> Result<(), Stop> {
+        let mut holders = Vec::new();
+        for (name, host) in &self.hosts {
+            let running =
+                host.processes.iter().filter(|(_, process)| process.ending.is_none() && !process.leases.is_empty());
+            holders.extend(running.map(|(label, process)| (format!("{name}.{label}"), &process.leases)));
+        }
+        two_owners(&holders).map_or(Ok(()), |what| Err(Stop::new(Flaw::TwoOwners, what)))
     }
 
     /// Lets time pass until `is_over` returns true, but not beyond `end`. Returns whether it has returned true.
@@ -217,9 +264,12 @@ impl<'a> Bench<'a> {
             let dues = self.hosts.values().flat_map(Host::dues).filter(|due| *due > self.now);
             self.now = dues.fold(end, u64::min);
             for name in self.hosts.keys().copied().collect::<Vec<_>>() {
-                let now = self.now;
+                let (now, before) = (self.now, self.host(name).watchdog);
                 for io in self.host(name).advance(now) {
-                    self.serve(name, &io);
+                    self.serve(name, &io, None);
+                }
+                if self.host(name).watchdog != before {
+                    self.losses.push(format!("the watchdog has reset {name}"));
                 }
             }
         }
@@ -228,13 +278,16 @@ impl<'a> Bench<'a> {
     /// Follows something that the process with this id has done.
     fn handle_note(&mut self, name: &'static str, id: i32, note: Note) {
         let now = self.now;
-        let host = self.host(name);
+        let host = self.hosts.get_mut(name).expect("its program has run");
         let process = host.processes.iter_mut().find(|(_, process)| process.id == id);
         match (note, process) {
             (Note::Printed(line), Some((label, _))) if is_daemon(label) => {
-                let line = format!("{name}.{label}: {line}");
-                self.log.push_back(line);
-                self.log.drain(..self.log.len().saturating_sub(LOG_LINES));
+                let (most, log) = (
+                    if *label == "wdmd" { WDMD_LOG_LINES } else { LOG_LINES },
+                    self.logs.entry((name, label)).or_default(),
+                );
+                log.push_back(line);
+                log.drain(..log.len().saturating_sub(most));
             }
             (Note::Printed(line), Some((_, process))) => {
                 process.output.push((std::mem::take(&mut process.is_on_standard_output), line));
@@ -242,13 +295,23 @@ impl<'a> Bench<'a> {
             (Note::OnStandardOutput, Some((_, process))) => process.is_on_standard_output = true,
             (Note::SetUp(call), Some((_, process))) => process.set_up.push(call + ";"),
             (Note::Exited { status }, Some((_, process))) => process.ending = Some((status as u8).to_string()),
-            (Note::Returned { result, memory }, Some((_, process))) => process.returned = Some((result, memory)),
+            (Note::Returned { result, memory }, Some((&label, process))) => {
+                process.returned = Some((result, memory));
+                if let Some(request) = process.request.take().filter(|_| result as i32 == 0) {
+                    let leases = host.leases_of(&request, label);
+                    request.succeed(leases);
+                }
+            }
             (Note::Measured(usage), Some((_, process))) => process.usage = Some(usage),
             (Note::Executed(words), process) => {
                 process.into_iter().for_each(|(_, process)| process.ending = Some("exec".to_owned()));
                 host.commands.push(String::from_utf8_lossy(&words.join(&b'|')).into_owned());
             }
-            (Note::Signalled { process, signal }, _) => host.signal(process, signal),
+            (Note::Signalled { process, signal }, _) => {
+                let holder = host.processes.iter().find(|(_, it)| it.id == process && it.ending.is_none());
+                self.losses.extend(holder.map(|(label, _)| format!("sanlock has killed {name}.{label}")));
+                host.signal(process, signal);
+            }
             (Note::Pinged { seconds, .. }, _) if host.watchdog != Watchdog::Fired => {
                 host.watchdog = Watchdog::Counting(now + seconds * SECOND);
             }
@@ -264,14 +327,14 @@ impl<'a> Bench<'a> {
     }
 
     fn strike(&mut self) {
-        self.struck = Some(self.step);
+        (self.struck, self.disturbed_until) = (Some(self.step), self.now + 2 * LATE);
         self.transcript.push("(the failure happens here)".to_owned());
     }
 
     /// Serves an I/O that a host has issued, unless it is to fail or to be late.
     fn issue(&mut self, name: &'static str, io: Io) {
         let mut trouble = None;
-        if let Some((planned @ (Trouble::FailedIo | Trouble::LateIo | Trouble::Killed), left @ 1..)) = &mut self.planned
+        if let Some((Trouble::Io(planned), left @ 1..)) = &mut self.planned
             && name == "A"
         {
             *left -= 1;
@@ -279,21 +342,29 @@ impl<'a> Bench<'a> {
         }
         trouble.into_iter().for_each(|_| self.strike());
         let (due, host) = (self.now + LATE, self.host(name));
-        if trouble == Some(Trouble::LateIo) {
-            host.late.push((due, io));
-        } else if trouble == Some(Trouble::Killed) {
-            host.processes.get("1").map(|client| client.id).into_iter().for_each(|id| host.signal(id, SIGKILL));
-            // The daemon sees the end of the client first.
-            host.late.push((due - LATE + SECOND / 100, io));
-        } else if host.is_cut_off || trouble.is_some() {
-            host.kernel.disks.complete(io.slot, Some(EIO), SECTOR, &[] as &[Run]);
-        } else {
-            self.serve(name, &io);
+        match trouble {
+            Some(IoTrouble::IsLate) => host.late.push((due, io)),
+            Some(IoTrouble::OutlivesClient) => {
+                host.processes.get("1").map(|client| client.id).into_iter().for_each(|id| host.signal(id, SIGKILL));
+                // The daemon sees the end of the client first.
+                host.late.push((due - LATE + SECOND / 100, io));
+            }
+            _ if host.is_cut_off || trouble == Some(IoTrouble::Fails) => {
+                host.kernel.disks.complete(io.slot, Some(EIO), SECTOR, &[] as &[Run]);
+            }
+            // A compare-and-write is atomic.
+            Some(IoTrouble::IsPartial) if io.expected.is_none() => {
+                let length = if io.length > SECTOR.into() { SECTOR } else { 0 };
+                let written = io.written.as_ref().map(|bytes| bytes[..bytes.len().min(length as usize)].to_vec());
+                self.serve(name, &Io { length: length.into(), written, ..io }, Some(length.into()));
+            }
+            _ => self.serve(name, &io, (trouble == Some(IoTrouble::LosesReply)).then_some(EIO)),
         }
     }
 
-    /// Carries out an I/O on its disk, and completes it. One that is not whole sectors within the disk fails.
-    fn serve(&mut self, name: &'static str, io: &Io) {
+    /// Carries out an I/O on its disk, and completes it, with this `result` if it has one. One that is not whole
+    /// sectors within the disk fails.
+    fn serve(&mut self, name: &'static str, io: &Io, result: Option<i64>) {
         let size = u64::from(SECTOR);
         let (first, count) = (io.offset / size, io.length / size);
         let fits = (io.offset | io.length).is_multiple_of(size) && first + count <= SECTORS;
@@ -304,7 +375,7 @@ impl<'a> Bench<'a> {
         };
         let mut read = Vec::new();
         match &io.written {
-            _ if failure.is_some() => {}
+            _ if failure.is_some() || count == 0 => {}
             None => read = self.disk(io.disk).runs(first, count),
             Some(bytes) => {
                 let mut runs: Vec<Run> = bytes.chunks(SECTOR as usize).map(|bytes| (1, sector(bytes))).collect();
@@ -312,11 +383,20 @@ impl<'a> Bench<'a> {
                 self.disk(io.disk).write(first, &runs);
             }
         }
-        self.host(name).kernel.disks.complete(io.slot, failure, SECTOR, &read);
+        self.host(name).kernel.disks.complete(io.slot, result.or(failure), SECTOR, &read);
     }
 }
 
 impl Host {
+    /// Returns the leases of the process for which the `caller` makes a request.
+    pub(super) fn leases_of(&mut self, request: &Request, caller: &str) -> &mut Leases {
+        &mut self
+            .processes
+            .get_mut(request.holder.as_deref().unwrap_or(caller))
+            .expect("an earlier step has started it")
+            .leases
+    }
+
     /// Returns the times at which something is due on the host.
     fn dues(&self) -> impl Iterator<Item = u64> {
         let reset = if let Watchdog::Counting(due) = self.watchdog { Some(due) } else { None };

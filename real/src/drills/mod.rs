@@ -4,7 +4,7 @@
 //!
 //! A drill has steps that run once, and may have a *round*: steps that are repeated, after which descriptors and memory
 //! must not have grown. A drill with a *trouble* repeats its round once for each place at which that trouble can strike.
-//! `real/drills/README.md` describes the files.
+//! The invariants judge each step, also after a trouble. `real/drills/README.md` describes the files.
 
 #[cfg(supported)]
 mod arguments;
@@ -12,6 +12,8 @@ mod arguments;
 mod bench;
 #[cfg(supported)]
 mod formatting;
+#[cfg(supported)]
+mod holders;
 mod needs;
 #[cfg(supported)]
 mod rounds;
@@ -21,18 +23,24 @@ mod steps;
 use crate::system::call::Mishap;
 use needs::NEEDS;
 
-const FILES: [&str; 7] = [
+const FILES: [&str; 9] = [
     include_str!("../../drills/common.txt"),
     include_str!("../../drills/command-line.txt"),
     include_str!("../../drills/library.txt"),
     include_str!("../../drills/clients.txt"),
     include_str!("../../drills/daemon.txt"),
     include_str!("../../drills/wdmd.txt"),
+    include_str!("../../drills/rivals.txt"),
+    include_str!("../../drills/limits.txt"),
     include_str!("../../drills/sanlock-5.txt"),
 ];
 
 /// The word that begins the round of a drill.
 const REPEAT: &str = "repeat";
+/// The same for a round that cannot be repeated, so that each place of a trouble needs new hosts.
+const ONCE: &str = "once";
+/// The line by which a drill without a trouble leaves the quick gate.
+const DEEP: &str = "deep";
 
 /// What goes wrong once in a round.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -41,16 +49,27 @@ enum Trouble {
     Daemon(Mishap),
     /// A call of the client `A.1` fails.
     Client(Mishap),
-    /// An I/O of host A fails.
-    FailedIo,
-    /// An I/O of host A is served after its time limit.
-    LateIo,
-    /// The client `A.1` is killed during an I/O of host A.
-    Killed,
+    /// A call of host A's wdmd fails.
+    Wdmd(Mishap),
+    /// An I/O of host A goes wrong.
+    Io(IoTrouble),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum IoTrouble {
+    Fails,
+    /// It is served after its time limit.
+    IsLate,
+    /// Only its first sector is transferred, or nothing if it has only one.
+    IsPartial,
+    /// It is served, and reports an error.
+    LosesReply,
+    /// The client `A.1` is killed meanwhile.
+    OutlivesClient,
 }
 
 /// Each trouble, with its name in the files, and what it does in words.
-const TROUBLES: [(&str, Trouble, &str); 11] = [
+const TROUBLES: [(&str, Trouble, &str); 15] = [
     ("memory", Trouble::Daemon(Mishap::Memory), "an allocation of the daemon fails"),
     ("thread", Trouble::Daemon(Mishap::Thread), "the daemon cannot create a thread"),
     ("descriptor", Trouble::Daemon(Mishap::Descriptor), "the daemon cannot open a file or submit an I/O"),
@@ -59,16 +78,29 @@ const TROUBLES: [(&str, Trouble, &str); 11] = [
     ("client-interrupt", Trouble::Client(Mishap::Interrupt), "a call of the client fails with EINTR"),
     ("client-short", Trouble::Client(Mishap::ShortSend), "a send of the client takes half of its bytes"),
     ("client-end", Trouble::Client(Mishap::End), "the client ends in the middle of a message"),
-    ("failed-io", Trouble::FailedIo, "an I/O fails"),
-    ("late-io", Trouble::LateIo, "an I/O is served after its time limit"),
-    ("killed", Trouble::Killed, "the client is killed during an I/O"),
+    ("wdmd-call", Trouble::Daemon(Mishap::Watchdog), "a call of the daemon to wdmd fails"),
+    ("device-call", Trouble::Wdmd(Mishap::Watchdog), "a call of wdmd to the watchdog device fails"),
+    ("failed-io", Trouble::Io(IoTrouble::Fails), "an I/O fails"),
+    ("late-io", Trouble::Io(IoTrouble::IsLate), "an I/O is served after its time limit"),
+    ("partial-io", Trouble::Io(IoTrouble::IsPartial), "an I/O transfers only a part"),
+    ("lost-reply", Trouble::Io(IoTrouble::LosesReply), "an I/O takes effect and reports an error"),
+    ("killed", Trouble::Io(IoTrouble::OutlivesClient), "the client is killed during an I/O"),
 ];
 
 impl Trouble {
+    /// Returns the label of the process on host A whose call fails, and the kind of that call.
+    fn failing_call(self) -> Option<(&'static str, Mishap)> {
+        match self {
+            Trouble::Daemon(mishap) => Some(("daemon", mishap)),
+            Trouble::Client(mishap) => Some(("1", mishap)),
+            Trouble::Wdmd(mishap) => Some(("wdmd", mishap)),
+            Trouble::Io(_) => None,
+        }
+    }
+
     /// Whether the programs must hide the trouble, so that each step has its usual result.
     fn is_harmless(self) -> bool {
-        let (Trouble::Daemon(mishap) | Trouble::Client(mishap)) = self else { return false };
-        matches!(mishap, Mishap::Interrupt | Mishap::ShortSend)
+        matches!(self.failing_call(), Some((_, Mishap::Interrupt | Mishap::ShortSend)))
     }
 }
 
@@ -84,6 +116,9 @@ pub struct Drill {
     steps: Vec<&'static str>,
     /// The steps that are repeated afterwards.
     round: Vec<&'static str>,
+    /// Whether the round leaves the hosts as it has found them.
+    is_repeatable: bool,
+    is_deep: bool,
     /// The trouble, and what it does in words.
     trouble: Option<(Trouble, &'static str)>,
     /// The steps for which sanlock 3.8.5 has a finding.
@@ -110,6 +145,19 @@ pub enum Flaw {
     DescriptorLeak,
     /// A program uses more memory after each round.
     MemoryLeak,
+    /// Two running processes hold one lease, and not both shared.
+    TwoOwners,
+    /// One failed call has made a daemon kill a holder, or a watchdog reset a host.
+    LostLease,
+    /// A claim to a lease or a host id that must be refused was granted, because a call has failed in it.
+    WrongGrant,
+}
+
+impl Flaw {
+    /// Whether it violates one of the invariants about ownership. No lesser flaw in the same step exempts it.
+    pub fn is_violation(self) -> bool {
+        matches!(self, Flaw::TwoOwners | Flaw::LostLease | Flaw::WrongGrant)
+    }
 }
 
 /// A flaw that a drill has found.
@@ -137,7 +185,7 @@ pub struct DrillFinding {
 pub struct DrillReport {
     /// The steps up to the end of the first round, with their results and output.
     pub transcript: Vec<String>,
-    /// The first finding for each step.
+    /// For each step, the first violation and the first other finding.
     pub findings: Vec<DrillFinding>,
 }
 
@@ -145,6 +193,11 @@ impl Drill {
     /// Whether the drill repeats its round for each place of a trouble, which takes up to a second.
     pub fn has_trouble(&self) -> bool {
         self.trouble.is_some()
+    }
+
+    /// Whether the quick gate has it.
+    pub fn is_quick(&self) -> bool {
+        !self.has_trouble() && !self.is_deep
     }
 }
 
@@ -169,9 +222,10 @@ pub fn drills() -> Vec<Drill> {
 fn variants(title: &'static str, lines: &[&'static str]) -> Vec<Drill> {
     let (name, purpose) = title.split_once(": ").expect("a title has a name and a purpose");
     let needs: Vec<&str> = lines.iter().filter_map(|line| line.strip_prefix(NEEDS)).collect();
-    let lines: Vec<&str> = lines.iter().copied().filter(|line| !line.starts_with(NEEDS)).collect();
+    let is_deep = lines.contains(&DEEP);
+    let lines: Vec<&str> = lines.iter().copied().filter(|line| !line.starts_with(NEEDS) && *line != DEEP).collect();
     let steps: Vec<&str> = lines.iter().filter_map(|line| line.split(" !").next()).collect();
-    let end = steps.iter().position(|step| step.starts_with(REPEAT)).unwrap_or(steps.len());
+    let end = steps.iter().position(|step| step.starts_with(REPEAT) || step.starts_with(ONCE)).unwrap_or(steps.len());
     let troubles = steps.get(end).into_iter().flat_map(|step| step.split(' ').skip(1));
     let variant = |word: &'static str| {
         let trouble = TROUBLES.iter().find(|(name, ..)| *name == word).map(|(_, trouble, words)| (*trouble, *words));
@@ -185,6 +239,8 @@ fn variants(title: &'static str, lines: &[&'static str]) -> Vec<Drill> {
             purpose,
             steps: steps[..end].to_vec(),
             round: steps.get(end + 1..).unwrap_or_default().to_vec(),
+            is_repeatable: steps.get(end).is_some_and(|step| step.starts_with(REPEAT)),
+            is_deep,
             trouble,
             needs: needs.clone(),
             known: marked(word),

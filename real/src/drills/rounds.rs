@@ -5,7 +5,7 @@
 
 use super::bench::{Bench, SECOND, Stop};
 use super::steps::{self, Demand};
-use super::{Drill, DrillFinding, DrillReport, Flaw, REPEAT, Trouble};
+use super::{Drill, DrillFinding, DrillReport, Flaw, IoTrouble, REPEAT, Trouble};
 use crate::build::Sanlock;
 use crate::system::notes::Usage;
 use std::collections::BTreeMap;
@@ -31,7 +31,7 @@ fn run(sanlock: &Sanlock, drill: &Drill) -> DrillReport {
     report.transcript.clone_from(&bench.transcript);
     match (begun, drill.trouble) {
         (Ok(()), Some(trouble)) => sweep(sanlock, drill, trouble, bench, &mut report),
-        (Ok(()), None) if drill.round.is_empty() => {}
+        (Ok(()), None) if !drill.is_repeatable => {}
         (Ok(()), None) => {
             // One more round comes first, because something that shrinks once would hide a leak.
             let mut round = |bench: &mut Bench<'_>| steps::run(bench, &drill.round, Demand::Results);
@@ -45,10 +45,17 @@ fn run(sanlock: &Sanlock, drill: &Drill) -> DrillReport {
     report
 }
 
-/// Carries out the steps of a drill and its first round.
-fn begin(bench: &mut Bench<'_>, drill: &Drill) -> Result<(), Stop> {
+/// Carries out the steps before the round.
+fn prepare(bench: &mut Bench<'_>, drill: &Drill) -> Result<(), Stop> {
     steps::run(bench, &drill.steps, Demand::Results)?;
     bench.first_steps = bench.transcript.len();
+    bench.losses.clear();
+    Ok(())
+}
+
+/// Carries out the steps of a drill and its first round.
+fn begin(bench: &mut Bench<'_>, drill: &Drill) -> Result<(), Stop> {
+    prepare(bench, drill)?;
     steps::run(bench, &drill.round, Demand::Results)
 }
 
@@ -60,36 +67,67 @@ fn sweep<'a>(
     mut bench: Bench<'a>,
     report: &mut DrillReport,
 ) {
+    let round = Round { drill, trouble, usual_losses: std::mem::take(&mut bench.losses) };
+    let mut is_spent = !drill.is_repeatable;
     for nth in 1..=PLACES_MAX {
-        if let Err(stop) = check_for_leaks(&mut bench, &mut |bench| troubled_round(bench, drill, trouble, nth)) {
-            let step = steps::action_of(bench.struck.unwrap_or(bench.step));
-            report.add(drill, stop, &bench, &format!(". Before that, {words} in `{step}`"));
+        if is_spent {
             bench = Bench::new(sanlock);
-            if begin(&mut bench, drill).is_err() {
+            let begun = if drill.is_repeatable { begin(&mut bench, drill) } else { prepare(&mut bench, drill) };
+            if begun.is_err() {
                 return;
             }
+        }
+        let result = match drill.is_repeatable {
+            true => check_for_leaks(&mut bench, &mut |bench| round.with_recovery(bench, nth)),
+            false => round.troubled(&mut bench, nth),
+        };
+        is_spent = !drill.is_repeatable || result.is_err();
+        if let Err(stop) = result {
+            let step = steps::action_of(bench.struck.unwrap_or(bench.step));
+            report.add(drill, stop, &bench, &format!(". Before that, {words} in `{step}`"));
         } else if bench.struck.is_none() {
             return;
         }
     }
 }
 
-/// Carries out a round in which the trouble strikes at its `nth` place, and checks that the programs recover: the next
-/// round, or else the one after it, must have the usual results.
-fn troubled_round(bench: &mut Bench<'_>, drill: &Drill, trouble: Trouble, nth: u32) -> Result<(), Stop> {
-    bench.plan(Some((trouble, nth)));
-    steps::run(bench, &drill.round, if trouble.is_harmless() { Demand::Results } else { Demand::Answers })?;
-    bench.plan(None);
-    if trouble == Trouble::Killed {
-        // No step has waited for the command of the killed client.
-        bench.pass_until(bench.now + SECOND, &|_| false)?;
+struct Round<'a> {
+    drill: &'a Drill,
+    trouble: Trouble,
+    /// The kills and resets that the round has without a trouble.
+    usual_losses: Vec<String>,
+}
+
+impl Round<'_> {
+    fn run(&self, bench: &mut Bench<'_>, demand: Demand) -> Result<(), Stop> {
+        bench.losses.clear();
+        steps::run(bench, &self.drill.round, demand)?;
+        let loss = bench.losses.iter().find(|loss| !self.usual_losses.contains(loss));
+        loss.map_or(Ok(()), |loss| Err(Stop::new(Flaw::LostLease, loss.clone())))
     }
-    if trouble.is_harmless() || bench.struck.is_none() {
-        return Ok(());
+
+    /// Lets the trouble strike at its `nth` place.
+    fn troubled(&self, bench: &mut Bench<'_>, nth: u32) -> Result<(), Stop> {
+        bench.plan(Some((self.trouble, nth)));
+        self.run(bench, if self.trouble.is_harmless() { Demand::Results } else { Demand::Answers })?;
+        bench.plan(None);
+        Ok(())
     }
-    bench.has_deviated = false;
-    steps::run(bench, &drill.round, Demand::Answers)?;
-    if bench.has_deviated { steps::run(bench, &drill.round, Demand::Results) } else { Ok(()) }
+
+    /// Also checks that the programs recover: the next round, or else the one after it, must have the usual results.
+    fn with_recovery(&self, bench: &mut Bench<'_>, nth: u32) -> Result<(), Stop> {
+        self.troubled(bench, nth)?;
+        if self.trouble == Trouble::Io(IoTrouble::OutlivesClient) {
+            // No step has waited for the command of the killed client.
+            bench.pass_until(bench.now + SECOND, &|_| false)?;
+        }
+        if self.trouble.is_harmless() || bench.struck.is_none() {
+            return Ok(());
+        }
+        bench.has_deviated = false;
+        self.run(bench, Demand::Answers)?;
+        if bench.has_deviated { self.run(bench, Demand::Results) } else { Ok(()) }
+    }
 }
 
 /// Carries out `round` until no process has grown in all rounds so far. Fails if one has in [`LEAK_ROUNDS`] rounds.
@@ -126,21 +164,24 @@ fn growth(measured: &[Usages]) -> Option<Stop> {
 }
 
 impl DrillReport {
-    /// Adds a finding, unless one has the same step. `cause` ends its headline.
+    /// Adds a finding, unless one of its rank has the same step. `cause` ends its headline.
     fn add(&mut self, drill: &Drill, stop: Stop, bench: &Bench<'_>, cause: &str) {
         let Stop { flaw, what, report } = stop;
         let is_leak = matches!(flaw, Flaw::DescriptorLeak | Flaw::MemoryLeak);
         let step = bench.struck.unwrap_or(if is_leak { REPEAT } else { bench.step });
-        let is_undefined = flaw == Flaw::WrongResult && drill.undefined.contains(&step);
-        if !is_undefined && self.findings.iter().all(|finding| finding.step != step) {
+        let is_undefined =
+            matches!(flaw, Flaw::WrongResult | Flaw::TwoOwners | Flaw::WrongGrant) && drill.undefined.contains(&step);
+        let is_alike = |other: &DrillFinding| other.step == step && other.flaw.is_violation() == flaw.is_violation();
+        let is_marked =
+            drill.known.contains(&step) || bench.sanlock.meets("sanlock-5") && drill.known_in_5.contains(&step);
+        if !is_undefined && !self.findings.iter().any(is_alike) {
             self.findings.push(DrillFinding {
                 flaw,
                 step,
                 headline: what + cause,
                 transcript: bench.transcript.clone(),
-                details: if report.is_empty() { bench.log.iter().cloned().collect() } else { report },
-                is_known: drill.known.contains(&step)
-                    || bench.sanlock.meets("sanlock-5") && drill.known_in_5.contains(&step),
+                details: if report.is_empty() { bench.logs() } else { report },
+                is_known: is_marked && !flaw.is_violation(),
             });
         }
     }

@@ -4,6 +4,7 @@
 use super::Flaw;
 use super::arguments::{encode_call, number};
 use super::bench::{Bench, Process, SECOND, Stop, Watchdog};
+use super::holders::Request;
 use crate::system::call::{DeviceKind, LIBRARY_CLIENT, Order};
 use crate::system::equipment::Script;
 use crate::system::files::Driver;
@@ -25,7 +26,8 @@ type Who = (&'static str, &'static str);
 pub(super) enum Demand {
     /// The results that the drill expects.
     Results,
-    /// Any results. Each step must end, and no program may crash.
+    /// Any results that the invariants allow. Each step must end, no program may crash, and the step in which
+    /// the trouble strikes is still refused if it must be.
     Answers,
 }
 
@@ -55,7 +57,15 @@ impl From<&str> for Outcome {
 
 /// Carries out steps, and adds them to the transcript. Stops at the first that does not meet the demand.
 pub(super) fn run(bench: &mut Bench<'_>, steps: &[&'static str], demand: Demand) -> Result<(), Stop> {
-    steps.iter().try_for_each(|step| run_one(bench, step, demand))
+    for step in steps {
+        bench.step = step;
+        let counted = step.strip_prefix("times ").and_then(|rest| rest.split_once(' '));
+        match counted {
+            Some((times, rest)) => (0..number(times)).try_for_each(|turn| run_one(bench, (rest, turn), demand))?,
+            None => run_one(bench, (step, 0), demand)?,
+        }
+    }
+    Ok(())
 }
 
 /// Returns a step without the result that it expects.
@@ -63,15 +73,15 @@ pub(super) fn action_of(step: &str) -> &str {
     step.split_once(ARROW).map_or(step, |(action, _)| action)
 }
 
-fn run_one(bench: &mut Bench<'_>, step: &'static str, demand: Demand) -> Result<(), Stop> {
+/// `turn` is the number for `#` in the arguments of a function.
+fn run_one(bench: &mut Bench<'_>, (step, turn): (&'static str, i64), demand: Demand) -> Result<(), Stop> {
     let Some(own) = bench.sanlock.own_form(step) else { return Ok(()) };
     let (action, expected) = (action_of(own), own.split_once(ARROW).map_or("", |(_, expected)| expected));
-    let line = bench.transcript.len();
-    bench.step = step;
+    let (line, was_undisturbed) = (bench.transcript.len(), bench.struck.is_none());
     // Each step takes a microsecond, or the kernels would take a long drill for an endless loop.
     bench.pass_until(bench.now + 1, &|_| false)?;
     bench.transcript.push(action.to_owned());
-    let outcome = act(bench, &action.split(' ').collect::<Vec<_>>());
+    let outcome = act(bench, &action.split(' ').collect::<Vec<_>>(), turn);
     let outcome = outcome.map_err(|stop| Stop { what: format!("{}, in `{action}`", stop.what), ..stop })?;
     if expected.is_empty() {
         return Ok(());
@@ -102,14 +112,32 @@ fn run_one(bench: &mut Bench<'_>, step: &'static str, demand: Demand) -> Result<
         None => return Ok(()),
     };
     bench.has_deviated = true;
-    if demand == Demand::Results { Err(Stop::new(Flaw::WrongResult, wrong)) } else { Ok(()) }
+    // Up to the trouble, the hosts were as usual, so the reason for a refusal still holds.
+    let is_granted = was_undisturbed && outcome.result == "0" && is_refused_claim(action, results);
+    match demand {
+        Demand::Results => Err(Stop::new(Flaw::WrongResult, wrong)),
+        Demand::Answers if is_granted => Err(Stop::new(Flaw::WrongGrant, wrong)),
+        Demand::Answers => Ok(()),
+    }
+}
+
+/// Whether a step asks the library for a lease or a host id, and all `results` that it expects are refusals.
+fn is_refused_claim(action: &str, results: &str) -> bool {
+    let is_claim = |function: &str| {
+        ["sanlock_acquire", "sanlock_convert", "sanlock_add_lockspace"].iter().any(|it| function.starts_with(it))
+    };
+    action.split(' ').nth(1).is_some_and(is_claim)
+        && results.split('|').all(|it| it == "refused" || it.starts_with('-'))
 }
 
 /// Carries out the words of a step.
-fn act(bench: &mut Bench<'_>, words: &[&'static str]) -> Result<Outcome, Stop> {
+fn act(bench: &mut Bench<'_>, words: &[&'static str], turn: i64) -> Result<Outcome, Stop> {
     if let ["wait", seconds] = *words {
         bench.pass_until(bench.now + number(seconds) as u64 * SECOND, &|_| false)?;
         return Ok(Outcome::default());
+    }
+    if words == ["drain"] {
+        return bench.drain().map(|()| Outcome::default());
     }
     let (host, label) = words[0].split_once('.').unwrap_or((words[0], COMMAND));
     // A step that ends with `&` does not wait for its result.
@@ -129,7 +157,7 @@ fn act(bench: &mut Bench<'_>, words: &[&'static str]) -> Result<Outcome, Stop> {
                 bench.settle()?;
                 return Ok(outcome);
             }
-            return call(bench, (host, label), words, waits);
+            return call(bench, (host, label), words, turn, waits);
         }
     }
     finish(bench, (host, label), waits)
@@ -190,6 +218,7 @@ fn act_on_process(bench: &mut Bench<'_>, (host, label): Who, words: &[&str]) -> 
         ["signal", "TERM"] => host.kernel.order(id, Order::Signal(15)),
         ["hold"] => process.is_held = true,
         ["resume"] => process.is_held = false,
+        ["forget"] => process.leases.clear(),
         ["ignore-signals"] => process.ignores_signals = true,
         _ => return None,
     }
@@ -198,17 +227,24 @@ fn act_on_process(bench: &mut Bench<'_>, (host, label): Who, words: &[&str]) -> 
 
 /// Lets a library client call a function. `start` as the function starts the client. `> NAME` at the end keeps the
 /// result.
-fn call(bench: &mut Bench<'_>, who: Who, words: &[&'static str], waits: bool) -> Result<Outcome, Stop> {
+fn call(bench: &mut Bench<'_>, who: Who, words: &[&'static str], turn: i64, waits: bool) -> Result<Outcome, Stop> {
     if words == ["start"] {
         bench.start(who, Program::Sanlock, &[LIBRARY_CLIENT])?;
         return finish(bench, who, true);
     }
     let (words, name) = if let [words @ .., ">", name] = words { (words, Some(*name)) } else { (words, None) };
     if let Process { id, ending: None, returned: Some((_, (address, _))), .. } = *process(bench, who) {
+        let words = words.iter().map(|word| word.replace('#', &turn.to_string())).collect::<Vec<_>>();
+        let words = &words.iter().map(String::as_str).collect::<Vec<_>>();
         let values: Vec<_> = words.iter().map(|word| value_of(bench, who, word)).collect();
         let value_of = |wanted: &str| words.iter().zip(&values).find(|(word, _)| **word == wanted).and_then(|it| *it.1);
         let function = encode_call(words[0], &words[1..], address, &value_of);
-        process(bench, who).returned = None;
+        let request = Request::of(words);
+        if let Some(request) = &request {
+            request.begin(bench.host(who.0).leases_of(request, who.1));
+        }
+        let process = process(bench, who);
+        (process.returned, process.request) = (None, request);
         bench.host(who.0).kernel.call_function(id, function);
     }
     let outcome = finish(bench, who, waits)?;

@@ -186,6 +186,8 @@ pub(crate) enum Mishap {
     ShortSend,
     /// The process ends in the middle of a `send`.
     End,
+    /// A call on a connection to wdmd, or on the watchdog device, fails.
+    Watchdog,
 }
 
 /// What the kernel can tell a process in place of the result of a call.
@@ -217,7 +219,7 @@ impl Order {
         match result.wrapping_sub(i64::MIN) as u64 >> 32 {
             0 => Some(Order::Signal(result as i32)),
             1 => Some(Order::Measure),
-            kind => [Memory, Thread, Descriptor, Interrupt, ShortSend, End]
+            kind => [Memory, Thread, Descriptor, Interrupt, ShortSend, End, Watchdog]
                 .get(kind as usize - 2)
                 .map(|mishap| Order::Fail(*mishap, result as u32)),
         }

@@ -59,8 +59,8 @@ impl Disks {
     }
 
     /// Completes the I/O in a slot, if there is one, and keeps the reply for [`Disks::collect`]. `failure`: a negative
-    /// errno, zero for a short transfer, or `None` for a success. `runs`: the sectors of `size` bytes that were read,
-    /// each run of equal sectors as a count and bytes without trailing zeros.
+    /// errno, the bytes of a short transfer, or `None` for a success. `runs`: the sectors of `size` bytes that were
+    /// read, each run of equal sectors as a count and bytes without trailing zeros.
     pub(crate) fn complete(&mut self, slot: u16, failure: Option<i64>, size: u32, runs: &[(u32, impl AsRef<[u8]>)]) {
         let Some(issued) = self.in_flight.get_mut(usize::from(slot)).and_then(Option::take) else { return };
         // The result of a success is the length of the I/O.

@@ -12,10 +12,12 @@ use std::path::{Path, PathBuf};
 
 /// The options of sanitizers: the first report ends the process. The preloaded library comes before their runtime. Their
 /// search for leaks would have to trace the process, and their separate stacks and fast unwinding know no coroutines.
+/// sanlock's Makefile compiles some files into both the daemon and its library, so both define their globals.
 const SANITIZER_OPTIONS: [(&str, &str); 2] = [
     (
         "ASAN_OPTIONS",
-        "halt_on_error=1:verify_asan_link_order=0:detect_leaks=0:detect_stack_use_after_return=0:fast_unwind_on_malloc=0",
+        "halt_on_error=1:verify_asan_link_order=0:detect_leaks=0:detect_stack_use_after_return=0:fast_unwind_on_malloc=0:\
+         detect_odr_violation=0",
     ),
     ("UBSAN_OPTIONS", "halt_on_error=1:print_stacktrace=1"),
 ];

@@ -72,7 +72,9 @@ impl Remains {
     /// a heading with the name of the `program`.
     pub(super) fn report(&self, program: &str) -> String {
         let lines_of = |bytes| String::from_utf8_lossy(bytes).trim().lines().map(str::to_owned).collect::<Vec<_>>();
-        let (output, log) = (lines_of(&self.output), lines_of(&self.log));
+        let (output, mut log) = (lines_of(&self.output), lines_of(&self.log));
+        // These are about the simulator's own queries, of which there is one in each second.
+        log.retain(|line| !line.contains(": cmd_status "));
         let stack: Vec<_> = self.stack.iter().flat_map(Frame::lines).collect();
         let parts = [
             ("error output", if output == [self.reason()] { &[] } else { &output[..] }),

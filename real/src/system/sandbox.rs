@@ -110,7 +110,7 @@ fn make_root(build: &Build, library: &[u8], instruments: &Instruments) -> io::Re
     linux::mount_empty(Path::new("/proc"))?;
     std::env::set_current_dir("/proc")?;
     // The new root is the current folder, so the paths lose their leading slash.
-    for folder in ["build", "dev", "etc/sanlock", "run", "scripts", "var", &DISKS[1..]] {
+    for folder in ["build", "dev", "etc/sanlock", "run", "scripts/many", "var", &DISKS[1..]] {
         fs::create_dir_all(folder)?;
     }
     for folder in SYSTEM.into_iter().filter(|folder| Path::new(folder).is_dir()) {
@@ -128,9 +128,11 @@ fn make_root(build: &Build, library: &[u8], instruments: &Instruments) -> io::Re
     for file in disks.chain(["dev/watchdog", "etc/sanlock/sanlock.conf"].map(String::from)) {
         fs::write(file, "")?;
     }
-    // wdmd can be given these test scripts, of which the second is not executable. Neither is ever run.
-    for (name, mode) in [("scripts/check", 0o755), ("scripts/notes", 0o644)] {
-        fs::write(name, "")?;
+    // wdmd can be given these test scripts, of which `notes` is not executable. None is ever run.
+    // The directory `many` has one more than wdmd has room for.
+    let many = (1..=9).map(|number| (format!("scripts/many/{number}"), 0o755));
+    for (name, mode) in many.chain([("scripts/check".to_owned(), 0o755), ("scripts/notes".to_owned(), 0o644)]) {
+        fs::write(&name, "")?;
         fs::set_permissions(name, std::os::unix::fs::PermissionsExt::from_mode(mode))?;
     }
     if instruments.has_sanitizer {

@@ -51,3 +51,16 @@ ssize_t send(int socket, const void *bytes, size_t length, int flags) {
 int sigaction(int number, const struct sigaction *new, struct sigaction *old) {
     return is("signal") && number == SIGHUP ? 0 : NEXT(sigaction)(number, new, old);
 }
+
+/* A partial transfer counts as complete, or the first failed I/O makes all later ones fail. */
+int io_getevents(void *context, long least, long most, long (*events)[4], struct timespec *limit) {
+    static int has_failed;
+    int count = NEXT(io_getevents)(context, least, most, events, limit);
+    if (count == 1) {
+        long *result = &events[0][2], length = ((long *)events[0][1])[4];
+        if (is("partial") && *result > 0) *result = length;
+        has_failed |= *result < 0;
+        if (is("sticky") && has_failed) *result = -EIO;
+    }
+    return count;
+}

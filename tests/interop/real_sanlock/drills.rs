@@ -1,6 +1,6 @@
 //! Drills with daemons that are careless about memory, descriptors, messages and signals.
 
-use crate::support::{SANLOCK, folder, sanlock_is_installed};
+use crate::support::{SANLOCK, folder, sample, sanlock_5, sanlock_is_installed};
 use real::{DrillFinding, Flaw, Sanlock, drills};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
@@ -29,6 +29,8 @@ fn each_kind_of_mistake_is_found_by_its_drill() {
         ("descriptor", "leases", Flaw::DescriptorLeak, "A.daemon leaks"),
         ("short", "leases/short", Flaw::NoAnswer, "half of its bytes"),
         ("signal", "signals", Flaw::WrongResult, "`A.daemon fate` gives 129"),
+        ("partial", "against-a-sharer/partial-io", Flaw::TwoOwners, "and B.1 holds it shared"),
+        ("sticky", "renewals/failed-io", Flaw::LostLease, "sanlock has killed A.holder"),
         ("select", "usage", Flaw::Crash, "it has called select"),
     ] {
         assert_eq!(findings(here, "none", drill), []);
@@ -48,4 +50,18 @@ fn a_known_finding_is_found_and_marked() {
     let drill = drills().into_iter().find(|each| each.name == "lockspaces/memory").unwrap();
     let found = Sanlock::open(Path::new(SANLOCK), None).unwrap().drill(&drill).findings;
     assert!(!found.is_empty() && found.iter().all(|it| it.is_known && it.flaw == Flaw::Crash), "{found:#?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_drills_with_a_rival_or_a_full_table_find_nothing_new() {
+    let is_installed = sanlock_is_installed();
+    for program in is_installed.then(|| SANLOCK.to_owned()).into_iter().chain(sanlock_5()) {
+        let build = Sanlock::open(Path::new(&program), None).unwrap();
+        let families = ["against-", "caw-against-", "conversions", "watchdog-", "wdmd-table", "wdmd-stops"];
+        let chosen = drills().into_iter().filter(|drill| families.iter().any(|it| drill.name.starts_with(it)));
+        for drill in sample(chosen, 3) {
+            assert_eq!(build.drill(&drill).findings, [], "{}", drill.name);
+        }
+    }
 }

@@ -187,7 +187,7 @@ fn the_plain_drills_find_nothing_new_in_sanlock_5() {
     let Some(program) = sanlock_5() else { return };
     let build = open(&program);
     let (suited, skipped): (Vec<_>, Vec<_>) =
-        drills().into_iter().filter(|drill| !drill.has_trouble()).partition(|drill| drill.suits(&build));
+        drills().into_iter().filter(real::Drill::is_quick).partition(|drill| drill.suits(&build));
     assert!(skipped.iter().all(|drill| drill.name.contains("index")), "{skipped:?}");
     for drill in suited {
         let found = build.drill(&drill).findings;

@@ -13,10 +13,14 @@ static int is(const char *mistake) { return !strcmp(getenv("MISTAKE"), mistake);
 
 /* The thread that has written first. */
 static pid_t joiner;
+/* The context whose last I/O is on the value of a lease. */
+static aio_context_t on_value;
 
 int io_submit(aio_context_t context, long count, struct iocb **blocks) {
     static int leaders;
     struct iocb *block = blocks[0];
+    if (block->aio_offset % (1 << 20) == 2002 * 512) on_value = context;
+    else if (on_value == context) on_value = 0;
     if (block->aio_lio_opcode == IOCB_CMD_PWRITE && !joiner) joiner = gettid();
     if (block->aio_lio_opcode == IOCB_CMD_PWRITE && *(uint32_t *)block->aio_buf == 0x06152010 && ++leaders == 1) {
         /* The first leader is read instead of written. */
@@ -25,6 +29,14 @@ int io_submit(aio_context_t context, long count, struct iocb **blocks) {
         while (is("loop")) {}
     }
     return NEXT(io_submit)(context, count, blocks);
+}
+
+/* The daemon crashes at an I/O that has timed out. Only "late-value" looks like a known bug. */
+int io_getevents(aio_context_t context, long least, long most, struct io_event *events, struct timespec *limit) {
+    int count = NEXT(io_getevents)(context, least, most, events, limit), is_on_value = context == on_value;
+    if (count == 0 && is(is_on_value ? "late-value" : "late-record")) abort();
+    if (count == 0 && is_on_value && is("late-value-trap")) __builtin_trap();
+    return count;
 }
 
 /* The first join does not wait before it confirms its write. */

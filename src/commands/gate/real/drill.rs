@@ -14,9 +14,27 @@ pub(super) fn name(drill: &Drill) -> String {
     format!("drill-{}", drill.name)
 }
 
-/// Returns what two builds must share for a flaw to be the same. After a trouble, one bug can show in several ways.
+/// Returns what two builds must share for a flaw to be the same. After a trouble, one bug can show in several ways,
+/// but a lesser flaw never stands for a violation.
 fn signature(drill: &Drill, found: &DrillFinding) -> String {
-    if drill.has_trouble() { found.step.to_owned() } else { format!("{:?} {}", found.flaw, found.step) }
+    match (drill.has_trouble(), found.flaw.is_violation()) {
+        (true, true) => format!("violation {}", found.step),
+        (true, false) => found.step.to_owned(),
+        (false, _) => format!("{:?} {}", found.flaw, found.step),
+    }
+}
+
+/// Returns how a new flaw counts, and its headline.
+fn standing(flaw: Flaw) -> (Standing, &'static str) {
+    match flaw {
+        Flaw::Crash => (Standing::Broken, CRASH),
+        Flaw::WrongResult => (Standing::Wrong, "A step of a drill has the wrong result"),
+        Flaw::NoAnswer => (Standing::Broken, "A step of a drill does not end"),
+        Flaw::TwoOwners => (Standing::Broken, "Two clients of a drill own one lease"),
+        Flaw::WrongGrant => (Standing::Broken, "A failed call gets a claim granted that must be refused"),
+        Flaw::LostLease => (Standing::Broken, "One failed call costs a host its leases"),
+        _ => (Standing::Broken, "A program leaks"),
+    }
 }
 
 fn remembered(drill: &Drill, report: &DrillReport) -> Remembered {
@@ -39,7 +57,7 @@ impl Baseline {
 }
 
 impl RealGate {
-    /// Runs a drill. Its finding is the first flaw that is not known, or else the first step that differs from the
+    /// Runs a drill. Its finding is the worst flaw that is not known, or else the first step that differs from the
     /// baseline's.
     pub(super) fn drill(&self, drill: &Drill) -> Finding {
         let report = self.build.drill(drill);
@@ -63,13 +81,9 @@ impl RealGate {
             fingerprints: [baseline.as_ref().map_or(0, |(expected, _)| expected.conduct), own.conduct],
         };
         let others = baseline.as_ref().and_then(|(_, lines)| lines.as_ref()).filter(|_| !drill.has_trouble());
-        if let Some(new) = report.findings.iter().find(|found| !is_known(found)) {
-            let (standing, headline) = match new.flaw {
-                Flaw::Crash => (Standing::Broken, CRASH),
-                Flaw::WrongResult => (Standing::Wrong, "A step of a drill has the wrong result"),
-                Flaw::NoAnswer => (Standing::Broken, "A step of a drill does not end"),
-                _ => (Standing::Broken, "A program leaks"),
-            };
+        let new = report.findings.iter().filter(|found| !is_known(found));
+        if let Some(new) = new.min_by_key(|found| standing(found.flaw).0) {
+            let (standing, headline) = standing(new.flaw);
             (finding.standing, finding.headline) = (standing, headline.to_owned());
             finding.details = vec![format!("{}.", new.headline), new.details.join("\n")];
             finding.transcript.clone_from(&new.transcript);

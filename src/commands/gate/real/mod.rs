@@ -5,6 +5,7 @@
 mod conduct;
 mod conversation;
 mod drill;
+mod known_crash;
 mod plan;
 mod run;
 mod summary;
@@ -155,6 +156,7 @@ impl RealGate {
         let is_over = AtomicBool::new(false);
         let go_on = || budget.may_begin(&Interrupts) && !is_over.load(Ordering::Relaxed);
         let made = scenarios::map_in_parallel(checks, self.options.jobs, &go_on, |check| {
+            progress.set_step(check.name());
             let (run, finding) = self.make(&check, budget)?;
             let is_last = self.options.fail_fast && (finding.is_red() || run.as_ref().is_some_and(JudgedRun::is_wrong));
             is_over.fetch_or(is_last, Ordering::Relaxed);
@@ -178,12 +180,15 @@ impl RealGate {
 
     /// Makes one check, and applies `--strict` and `--accepted` to its finding. `None`: it was stopped.
     fn make(&self, check: &Check, budget: Budget) -> Option<(Option<JudgedRun>, Finding)> {
-        let (run, mut finding) = match check {
+        let (mut run, mut finding) = match check {
             Check::Conversation(conversation) => (None, self.converse(conversation)),
             Check::Drill(drill) => (None, self.drill(drill)),
             Check::Run(seed) => self.judge_run(seed, budget).map(|(run, finding)| (Some(run), finding))?,
         };
         self.review.apply(&mut finding);
+        if let Some(run) = &mut run {
+            run.is_new |= run.ends_in_known_crash && finding.is_red();
+        }
         // Only `--only` shows these lines, and they would fill the memory.
         if self.only.is_empty() && finding.standing == Standing::Passed {
             finding.transcript = Vec::new();

@@ -54,6 +54,14 @@ pub(super) enum Check {
 }
 
 impl Check {
+    pub(super) fn name(&self) -> String {
+        match self {
+            Check::Conversation(held) => conversation::name(held),
+            Check::Drill(planned) => drill::name(planned),
+            Check::Run(run) => name_of_run(&run.scenario, run.seed),
+        }
+    }
+
     fn run(scenario: &Arc<Scenario>, seed: u64) -> Check {
         Check::Run(Seed { scenario: Arc::clone(scenario), seed, is_repeated: false })
     }
@@ -113,8 +121,8 @@ impl Plan {
 
         let mut checks = sample.into_iter().map(conversation).collect::<Vec<_>>();
         let drills = self.drills.iter().filter(|_| is_catalogue).cloned();
-        let (troubled, plain) = drills.partition::<Vec<_>, _>(Drill::has_trouble);
-        checks.extend(plain.into_iter().map(Check::Drill));
+        let (quick_drills, deep_drills) = drills.partition::<Vec<_>, _>(Drill::is_quick);
+        checks.extend(quick_drills.into_iter().map(Check::Drill));
         checks.extend(quick.into_iter().enumerate().map(|(index, scenario)| {
             Check::Run(Seed { scenario: Arc::clone(scenario), seed: SEEDS.start, is_repeated: index < REPEATED })
         }));
@@ -123,8 +131,8 @@ impl Plan {
         checks.extend(cheap.into_iter().map(Check::Run));
         checks.extend((0..GENERATED_QUICK).filter_map(|seed| self.generated(seed)));
         if depth == Depth::Deep {
+            checks.extend(deep_drills.into_iter().map(Check::Drill));
             checks.extend(costly.into_iter().chain(self.close_cases(CLOSE_QUICK..CLOSE_DEEP)).map(Check::Run));
-            checks.extend(troubled.into_iter().map(Check::Drill));
             checks.extend(rest.into_iter().filter(|_| is_catalogue).map(conversation));
             let (long, short) = others.into_iter().partition::<Vec<_>, _>(|scenario| is_long(scenario));
             checks.extend(short.into_iter().map(|scenario| Check::run(scenario, SEEDS.start)));

@@ -6,10 +6,11 @@
 //! requests.
 
 use super::conduct::Conduct;
+use super::known_crash::known_crash;
 use super::plan::{Seed, name_of_run};
 use super::{Baseline, CRASH, RealGate};
 use crate::commands::gate::review::cache::Remembered;
-use crate::commands::gate::review::finding::{Finding, Standing};
+use crate::commands::gate::review::finding::{Finding, Standing, fingerprint};
 use crate::terminal::interrupt::{self, Interrupts};
 use harness::internal::budget::Budget;
 use lease_core::api::Request;
@@ -26,6 +27,8 @@ const AFTER_CONVERSION: u64 = 10_000_000;
 /// How long after a failed read of a value a client may be handed that value, in microseconds.
 const AFTER_FAILED_READ: u64 = 1_000_000;
 
+const KNOWN_CRASH: &str = "The build has crashed in a way that fits a known bug of sanlock";
+
 pub(super) struct JudgedRun {
     pub(super) scenario: Arc<Scenario>,
     /// Its verdict is the first failure that is not known, or else the first known one.
@@ -33,6 +36,8 @@ pub(super) struct JudgedRun {
     pub(super) excused: Excused,
     /// Whether that verdict is a failure that is not known.
     pub(super) is_new: bool,
+    /// Whether that verdict is a crash that fits a known bug. It counts as new unless its finding is accepted.
+    pub(super) ends_in_known_crash: bool,
     /// Says how a second run of the seed differed, if it did.
     pub(super) unrepeatable: Option<String>,
 }
@@ -145,27 +150,58 @@ impl RealGate {
             fingerprints: [expected.conduct, remembered.conduct],
         };
         let mut outcome = own.run.outcome.clone();
-        let late_crash = new.filter(|new| *new > 0).and_then(|new| match &own.run.failures[new] {
-            failure @ Verdict::Asserted { at, what } if !failure.is_own_failure() => Some((at, what)),
-            _ => None,
-        });
-        if let Some((at, what)) = late_crash {
-            // `simulate` would end at the known violation, so only the gate can show this crash again.
-            (finding.standing, finding.headline) = (Standing::Broken, CRASH.to_owned());
-            finding.details = vec![what.clone(), format!("That was at {at} s, after a known violation.")];
-            finding.details.extend(crash_report);
+        let crash = new.and_then(|new| Crash::of(&own.run, new, &case));
+        if let Some(crash) = &crash {
+            crash.describe(&mut finding, crash_report);
         } else if let Some(difference) = conduct.and_then(|conduct| own.conduct.difference_from(&conduct)) {
             finding.aftermath = finding.transcript.split_off(difference.lines);
             (finding.standing, finding.headline) = (Standing::Review, difference.headline);
             finding.details = difference.details;
         }
-        let new = new.filter(|_| late_crash.is_none());
+        let new = new.filter(|_| crash.is_none());
         if let Some(new) = new {
             let earlier = own.run.failures[..new].iter().filter_map(|failure| Property::from_id(failure.property()?));
             (outcome.verdict, outcome.passed) = (own.run.failures[new].clone(), earlier.collect());
         }
         let scenario = Arc::clone(&planned.scenario);
-        Some((JudgedRun { scenario, outcome, excused: own.run.excused, is_new: new.is_some(), unrepeatable }, finding))
+        let ends_in_known_crash = crash.is_some_and(|crash| crash.is_first);
+        let (excused, is_new) = (own.run.excused, new.is_some());
+        Some((JudgedRun { scenario, outcome, excused, is_new, ends_in_known_crash, unrepeatable }, finding))
+    }
+}
+
+/// A new crash that needs a finding of its own. It fits a known bug, or it follows a known violation, at which
+/// `simulate` would end.
+struct Crash<'a> {
+    at: Instant,
+    what: &'a str,
+    bug: Option<&'static str>,
+    /// Whether it is the first failure of its run.
+    is_first: bool,
+}
+
+impl<'a> Crash<'a> {
+    /// Takes the index of the run's first new failure.
+    fn of(run: &'a WholeRun, new: usize, case: &Case<'_>) -> Option<Crash<'a>> {
+        let failure @ Verdict::Asserted { at, what } = &run.failures[new] else { return None };
+        let crash = Crash { at: *at, what, bug: known_crash(what, *at, run, case), is_first: new == 0 };
+        (!failure.is_own_failure() && (!crash.is_first || crash.bug.is_some())).then_some(crash)
+    }
+
+    fn describe(&self, finding: &mut Finding, report: Option<String>) {
+        let (standing, headline, remark) = match self.bug {
+            Some(bug) => (
+                Standing::KnownCrash,
+                KNOWN_CRASH,
+                format!("{bug}. If that is the cause, add --accepted FILE --accept to the command below"),
+            ),
+            None => (Standing::Broken, CRASH, "It followed a known violation".to_owned()),
+        };
+        (finding.standing, finding.headline) = (standing, headline.to_owned());
+        finding.details = vec![self.what.to_owned(), format!("That was at {} s. {remark}.", self.at)];
+        finding.details.extend(report);
+        let first_line = self.what.lines().next().unwrap_or_default();
+        finding.fingerprints[1] = fingerprint([&finding.fingerprints[1].to_le_bytes(), first_line.as_bytes()]);
     }
 }
 

@@ -75,7 +75,7 @@ impl RealGate {
         if let Some(first) = for_review.first().filter(|_| red.is_empty() && !is_verbose) {
             let _ = writeln!(text, "Again: {}", first.command);
         }
-        if open.iter().any(|finding| finding.standing != Standing::Broken) {
+        if open.iter().any(|finding| finding.standing >= Standing::Wrong) {
             text +=
                 "If a difference is intended, add --accepted FILE --accept to this command,\nand commit that file.\n";
         }

@@ -111,6 +111,9 @@ impl RealGate {
         let reference = if self.baseline.is_some() { "the baseline" } else { &format!("the engine's {profile}") };
         match (new, &judged.property) {
             (Some(run), _) => judged.why = format!("{}; {reference} does not fail in this way", run.outcome.verdict),
+            (None, Some(_)) if runs.iter().any(|run| run.ends_in_known_crash) => {
+                "a crash fits a known bug of sanlock, and is accepted".clone_into(&mut judged.why);
+            }
             (None, Some(property)) if has_unnamed && judged.unrepeatable.is_none() => {
                 judged.why = format!("{property} is violated, as by {reference}")
             }

@@ -13,6 +13,8 @@ use text::wrap;
 pub(in crate::commands::gate) enum Standing {
     /// A crash, or another fault that no maintainer intends. It makes the gate red, and cannot be accepted.
     Broken,
+    /// A crash that fits a known bug of sanlock. It makes the gate red until it is accepted by its name.
+    KnownCrash,
     /// A difference that makes the gate red until it is accepted.
     Wrong,
     /// A difference that is listed for review. With `--strict`, it counts as [`Standing::Wrong`].
@@ -86,7 +88,7 @@ impl Finding {
     /// Returns the finding as a whole HTML page.
     pub(in crate::commands::gate) fn page(&self) -> String {
         let (tone, status) = match self.standing {
-            Standing::Broken | Standing::Wrong => (Tone::Bad, "Red: do not merge"),
+            Standing::Broken | Standing::KnownCrash | Standing::Wrong => (Tone::Bad, "Red: do not merge"),
             Standing::Review => (Tone::Warning, "For review"),
             Standing::Accepted => (Tone::Advice, "Accepted"),
             Standing::Known => (Tone::Advice, "Known"),

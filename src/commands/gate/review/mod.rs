@@ -25,7 +25,8 @@ pub(super) struct ReviewOptions {
     /// The file with the differences that you have reviewed and accepted
     #[arg(long, value_name = "FILE", requires = "compared")]
     accepted: Option<PathBuf>,
-    /// Accept all differences of this gate, and write them to the --accepted file. Violations and crashes stay red
+    /// Accept all differences of this gate, and write them to the --accepted file. Violations and crashes stay red,
+    /// apart from a crash that fits a known bug and that --only names
     #[arg(long, requires = "accepted")]
     accept: bool,
     /// Why the newly accepted differences are intended. Without --sanlock, --accept needs it
@@ -52,6 +53,8 @@ pub(super) struct Review {
     accepted: Option<Accepted>,
     /// Whether all differences count as accepted, and are written to the file.
     accepts_all: bool,
+    /// Whether that includes known crashes, because the user has named each check.
+    accepts_crashes: bool,
     reason: Option<String>,
     is_strict: bool,
 }
@@ -79,14 +82,18 @@ impl Review {
             return Err(Misuse::new("--accept: expected --reason to say why the differences are intended, found none"));
         }
         let accepted = given.accepted.as_deref().map(|path| Accepted::read(path, given.accept, needs_reason));
-        Ok(Review { accepted: accepted.transpose()?, accepts_all: given.accept, reason, is_strict })
+        let accepts_crashes = given.accept && !given.only.is_empty();
+        Ok(Review { accepted: accepted.transpose()?, accepts_all: given.accept, accepts_crashes, reason, is_strict })
     }
 
     /// Applies `--strict` and `--accepted` to a finding.
     pub(super) fn apply(&self, finding: &mut Finding) {
-        let is_accepted = self.accepts_all || self.accepted.as_ref().is_some_and(|file| file.names(finding));
+        let is_listed = self.accepted.as_ref().is_some_and(|file| file.names(finding));
         match finding.standing {
-            Standing::Wrong | Standing::Review if is_accepted => finding.standing = Standing::Accepted,
+            Standing::KnownCrash if is_listed || self.accepts_crashes => finding.standing = Standing::Accepted,
+            Standing::Wrong | Standing::Review if is_listed || self.accepts_all => {
+                finding.standing = Standing::Accepted;
+            }
             Standing::Review if self.is_strict => finding.standing = Standing::Wrong,
             _ => {}
         }
