@@ -5,14 +5,14 @@
 
 use crate::case::Case;
 use crate::checked::Checked;
+use crate::checked::Passed;
 use crate::disturbances::Disturbances;
 use crate::guided::redraw::Draws;
 use crate::guided::tactic::Steering;
 use crate::marks::{Mark, PlacedMark};
+use crate::on_its_way::OnItsWay;
 use crate::outcome::{AUDITED, Verdict};
-use crate::passed::Passed;
 use crate::queue::{Entry, EventQueue};
-use crate::report::OnItsWay;
 use crate::steps::{QueuedStep, Undo};
 use crate::tape::{Observer, RunSink};
 use lease_core::api::{LsId, Signal, Task};

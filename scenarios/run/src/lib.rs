@@ -44,6 +44,7 @@ pub(crate) mod management;
 pub mod marks;
 pub(crate) mod messages;
 pub mod named_faults;
+mod on_its_way;
 pub mod outcome;
 mod outlook;
 mod overtime;

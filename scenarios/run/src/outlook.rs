@@ -3,7 +3,7 @@
 //! or a broken limit on time. So each other run ends at its duration, and keeps its digest and its recovery phase.
 
 use crate::actors::Simulation;
-use crate::report::OnItsWay;
+use crate::on_its_way::OnItsWay;
 use crate::tape::is_split;
 use model::history::Property;
 use model::holders::Protected;

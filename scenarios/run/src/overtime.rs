@@ -8,8 +8,8 @@
 use crate::actors::Simulation;
 use crate::case::Case;
 use crate::disturbances::Disturbances;
+use crate::on_its_way::OnItsWay;
 use crate::outlook;
-use crate::report::OnItsWay;
 use crate::steps::QueuedStep;
 use model::Instant;
 use scenario_file::faults::{PerFault, Trigger};

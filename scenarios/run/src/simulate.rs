@@ -13,43 +13,26 @@
 
 use crate::actors::{AllActors, Simulation};
 use crate::case::Case;
-use crate::checked::Checked;
 use crate::clients::{admins, processes};
 use crate::context::{Context, RandomStreams};
 use crate::disk_effects::fault_without_effect;
 use crate::guided::situation::Situation;
 use crate::machines::schedule;
 use crate::management::{network, pool};
-use crate::outcome::Culprit;
 use crate::outcome::verdict_of_panic;
 use crate::panics::quietly;
 use crate::queue::Entry;
-use crate::report::RunReport;
 use crate::steps::QueuedStep;
 use crate::tape::Observer;
-use crate::{by_hand, forbidden, hosted, injection, io_outcomes, liveness, lvm, outlook, overtime, script, steering};
+use crate::{by_hand, forbidden, hosted, injection, io_outcomes, liveness, lvm, overtime, passed, script, steering};
 use lease_core::api::DiskId;
-use model::excuse::Excuse;
-use model::history::{Property, Symptom};
 use model::setup::Host;
-use model::{Action, Illegal, Instant, Remark, Sink, World};
-use scenario_file::acceptance::Acceptance;
-use scenario_file::faults::{Fault, PerFault};
+use model::{Action, Illegal, Instant, Sink};
+use scenario_file::faults::Fault;
 use scenario_file::random::Range;
 use scenario_file::route::{Branch, Route};
-use scenario_file::scenario::extras_of;
 
 pub use crate::outcome::{Outcome, Verdict};
-
-/// Returns the invariants that were violated before the invariant in the verdict, or all violated invariants if the
-/// verdict is no violation. A run goes on after other violations if it looks for one particular invariant
-/// (`Case::wanted`).
-fn earlier_violations(verdict: &Verdict, world: &World, checked: Checked) -> Vec<Property> {
-    let violated = world.history().violations().iter().map(|violation| violation.property);
-    let earlier =
-        violated.take_while(|property| !matches!(verdict, Verdict::Violated(last) if last.property == *property));
-    earlier.filter(|property| !checked.only_counts(*property)).collect()
-}
 
 impl<'a> Simulation<'a> {
     /// Creates a run with all hosts off, and schedules its first entries: the boots of the hosts, the timed faults, the
@@ -64,24 +47,10 @@ impl<'a> Simulation<'a> {
     }
 
     pub(super) fn start(case: &'a Case<'a>, route: Option<&Route>, observer: Observer<'a>) -> Simulation<'a> {
-        // A run that wants I-UP shows harm that its file does not accept, if it has any, and otherwise its first harm.
-        let has_other_harm = |acceptance: &Acceptance| {
-            let mut trial = Simulation::schedule_first(case, route, Observer(None)).past(Some(*acceptance));
-            trial.run_until(outlook::ACTIONS_MAX);
-            matches!(trial.verdict, Some(Verdict::Violated(_)))
-        };
-        let acceptance = (case.wanted == Some(Property::Up)).then(|| Acceptance::of(case.scenario, case.profile));
-        let acceptance = acceptance.filter(|it| it.record.harm.is_some()).filter(has_other_harm);
-        Simulation::schedule_first(case, route, observer).past(acceptance)
+        Simulation::schedule_first(case, route, observer).past(passed::acceptance_for_harm(case, route))
     }
 
-    /// Lets the run go past the violations that `acceptance` accepts. If it has no other, the first is its verdict.
-    pub fn past(mut self, acceptance: Option<Acceptance>) -> Simulation<'a> {
-        self.passed.acceptance = acceptance.or(self.passed.acceptance);
-        self
-    }
-
-    fn schedule_first(case: &'a Case<'a>, route: Option<&Route>, observer: Observer<'a>) -> Simulation<'a> {
+    pub(crate) fn schedule_first(case: &'a Case<'a>, route: Option<&Route>, observer: Observer<'a>) -> Simulation<'a> {
         let mut simulation = Context::with_actors(case, observer, AllActors::new);
         if let Some(route) = route {
             simulation.actors.branches.extend(Branch::all_of(route).iter().rev());
@@ -198,35 +167,6 @@ impl<'a> Simulation<'a> {
         }
     }
 
-    #[cold]
-    fn judge_new_violations(&mut self) {
-        let scenario = self.case.scenario;
-        for violation in &self.world.history().violations()[self.passed.judged..] {
-            if Checked::of(self.case).contains(violation.property) {
-                if !self.passed.take(violation, self.actions) {
-                    self.verdict = Some(Verdict::Violated(violation.clone()));
-                    return;
-                }
-                // After two accepted owners, only harm, a user's invariant or a missing fault could still count.
-                let is_missing = |(fault, on): (Fault, Option<_>)| on.is_some() && self.fired.get(fault) == 0;
-                let lacks_fault = self.happened.contains(&false) || self.case.faults.on.iter().any(is_missing);
-                let may_do_harm = scenario.limits_harm() || !scenario.vms.is_empty() || !scenario.lvm.is_empty();
-                let is_watched = scenario_file::origin::invariants(scenario).is_some();
-                if violation.property == Property::Exclusion && !may_do_harm && !is_watched && !lacks_fault {
-                    self.verdict.get_or_insert(Verdict::Holds);
-                }
-            }
-            self.passed.judged += 1;
-        }
-    }
-
-    /// Whether the run has violations, and all of them are accepted. An assertion of the engine may follow from those,
-    /// and counts only if it has kept limits on harm from being tested.
-    pub fn has_only_accepted(&self) -> bool {
-        let is_consequence = |it: &Verdict| it.culprit() == Some(Culprit::Daemon) && !self.case.scenario.limits_harm();
-        !self.passed.violations.is_empty() && self.verdict.as_ref().is_none_or(|it| it.holds() || is_consequence(it))
-    }
-
     /// Counts the entries that were processed at the current time, and panics if simulated time no longer advances.
     /// Otherwise the run would hang without a message.
     fn watch_progress(&mut self) {
@@ -241,86 +181,6 @@ impl<'a> Simulation<'a> {
             self.case.seed,
             self.case.scenario.name
         );
-    }
-
-    pub(super) fn into_report(mut self) -> RunReport {
-        self.run_sink.meter.close(self.now);
-        let (meter, scenario) = (&self.run_sink.meter, self.case.scenario);
-        let violated = self.world.history().violations().iter().map(|violation| violation.property);
-        let mut counted = violated.chain(self.passed.counted.iter().copied()).collect::<Vec<_>>();
-        counted.retain(|property| self.case.wanted != Some(*property) && Checked::of(self.case).only_counts(*property));
-        counted.sort_by_key(|property| property.rule().rank);
-        counted.dedup();
-        let history = self.world.history();
-        let blocks = |symptom| matches!(symptom, Symptom::LeaseLooksTaken | Symptom::LeaseStaysBlocked);
-        let has_blocked_lease =
-            history.violations().iter().any(|it| blocks(it.symptom) && counted.contains(&it.property))
-                || [Excuse::ReleaseNotRepeated, Excuse::LeaderAfterLateWrite]
-                    .iter()
-                    .any(|excuse| history.excused().uses.contains_key(&(*excuse, Property::Residue.id())));
-        RunReport {
-            harm: meter.harm().clone(),
-            breaks_limits: extras_of(scenario).forbidden.is_broken_by(meter.harm()),
-            excused: self.world.history().excused().clone(),
-            has_hit_holder: self.run_sink.exposure.has_hit_holder(),
-            missed_events: self.run_sink.exposure.missed_events(),
-            refused_events: self.run_sink.exposure.refused_events.iter().copied().collect(),
-            scripted: self.scripted,
-            aimed: self.run_sink.exposure.aimed,
-            has_fenced: self.run_sink.exposure.has_fenced,
-            relied_on: self.run_sink.exposure.relied_on.iter().copied().collect(),
-            is_limited: self.run_sink.exposure.is_limited,
-            unused: self.run_sink.unused(),
-            on_its_way: std::mem::take(&mut self.on_its_way),
-            is_expected: self.has_only_accepted(),
-            counted,
-            has_blocked_lease,
-            accepted: self.passed.violations.iter().map(|(it, actions)| (it.symptom, *actions)).collect(),
-            outcome: self.outcome(),
-        }
-    }
-
-    /// Collects the results of the run. A run without a verdict is marked as stopped, and gets [`Verdict::Holds`].
-    pub fn outcome(mut self) -> Outcome {
-        // The sink adds the uptime of a host when it goes down. Add that of the hosts that are still up.
-        for since in self.run_sink.up_since.iter().flatten() {
-            self.run_sink.host_micros += self.now.micros_since(*since);
-        }
-        if let Some(sink) = &mut self.run_sink.observer.0 {
-            sink.remark(Remark::Excused(self.world.history().excused()));
-        }
-        let mut enabled = PerFault::all(false);
-        for (fault, on) in self.case.faults.on.iter() {
-            enabled.set(fault, on.is_some());
-        }
-        let stopped = self.verdict.is_none();
-        let has_only_accepted = self.has_only_accepted();
-        let verdict = self.verdict.unwrap_or(Verdict::Holds);
-        let (passed, verdict) = match self.passed.violations.first() {
-            None => (earlier_violations(&verdict, &self.world, Checked::of(self.case)), verdict),
-            Some((first, _)) if has_only_accepted => (Vec::new(), Verdict::Violated(first.clone())),
-            Some(_) => (self.passed.properties(), verdict),
-        };
-        Outcome {
-            scenario: self.case.scenario.name.clone(),
-            profile: self.case.profile,
-            seed: self.case.seed,
-            passed,
-            verdict,
-            digest: self.run_sink.digest.value(),
-            actions: self.actions,
-            micros: self.now.0,
-            host_micros: self.run_sink.host_micros,
-            killed: self.run_sink.losses.killed,
-            losses: self.run_sink.losses.finish(self.now),
-            counts: *self.world.history().counts(),
-            enabled,
-            fired: self.fired,
-            happened: self.happened,
-            coverage: self.run_sink.coverage,
-            stopped,
-            guidance: None,
-        }
     }
 }
 
