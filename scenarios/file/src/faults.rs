@@ -93,6 +93,9 @@ macro_rules! faults {
 
 // Each row has the variant, its name, its trigger and its scope. A fault that `needs` something, or that usually `lasts`
 // some time, says so. `leaselab list` and `leaselab explain` print the comment above the row.
+//
+// The list is closed, because `Fault` is a released exhaustive enum: CONTRIBUTING.md says how to add a fault. Keep its
+// order, too, in which the faults draw their random numbers.
 faults! {
     /// An I/O takes `lasts`, which is longer than usual. If it is short enough, it does no harm.
     SlowIo = "slow-io", Io, OfDisk, lasts: Range::millis(200, 9_000);
@@ -169,7 +172,6 @@ faults! {
     ClockStop = "stop-clock", Timed, Beyond, lasts: Range::secs(1, 200);
     /// A sector of a lease is overwritten with zeros.
     Edit = "edit", Timed, Beyond;
-    // Append new faults at the end: each fault draws its random numbers in this order.
     /// Every read of one host's sanlock fails for `lasts`. Its writes work, and so does the I/O of VMs and volumes.
     ReadsFail = "reads-fail", Timed, Within, lasts: Range::secs(5, 200);
     /// Every write of one host's sanlock fails for `lasts`. Its reads work, and so does the I/O of VMs and volumes.
