@@ -122,7 +122,8 @@ pub struct OtherRelease {
 }
 
 impl OtherRelease {
-    /// How many states are searched under a release for which the catalogue states no result.
+    /// How many states are searched under a release for which the catalogue states no result. The search only adds
+    /// a hint to the verdict, so it must stay short.
     pub const STATES: u64 = 50_000;
 
     pub fn new(profile: ProfileName, broken: Option<Property>, command: String) -> OtherRelease {

@@ -1,6 +1,6 @@
 //! The mount options of NFS, and what Linux does with them while the server is away.
 //!
-//! The times were measured with Linux 6.1 on emulated hosts: see "NFS" in `docs/guides/real-cluster.md`.
+//! The times were measured with Linux 6.1 on emulated hosts: see `real/cluster/measurements/README.md`.
 
 use crate::random::Range;
 use crate::reader::{BadScenario, Reader};

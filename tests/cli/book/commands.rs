@@ -8,6 +8,8 @@ use std::path::{Path, PathBuf};
 /// The pages that the quick tests follow. The deep ones follow all.
 const QUICK_PAGES: [&str; 2] = ["README.md", "docs/start/install.md"];
 
+const SCHEDULER_FILES: [&str; 2] = ["docs/examples/shards-on-github.yml", "docs/examples/shards-on-kubernetes.yml"];
+
 /// The beginnings of commands that are not run, with the reason. Their options are still checked.
 const EXCEPTIONS: [(&str, &str); 12] = [
     ("compare-daemon --seeds 0..5000", "takes minutes; tests/interop runs a sample"),
@@ -208,6 +210,26 @@ fn follow_toml(folder: &Path, name: Option<&str>, text: &str) {
     }
 }
 
+fn follow_script(page: &Page, folder: &Path, script: &str) {
+    let code = script.lines().filter_map(|line| line.split(" #").next());
+    let code = code.filter(|line| !line.starts_with("cargo ") && !line.starts_with('#'));
+    for (_, arguments) in code.filter_map(|line| line.trim().split_once("leaselab ")) {
+        follow_prose(page, folder, &format!("`leaselab {arguments}`"));
+    }
+}
+
+/// Returns the first TOML file that a page asks the reader to save, and then does not show or does not use.
+fn unused_file(page: &Page) -> Option<String> {
+    page.text.match_indices("Save this as `").find_map(|(at, request)| {
+        let (name, rest) = page.text[at + request.len()..].split_once('`')?;
+        let mut parts = rest.splitn(3, "```");
+        let (gap, block, later) = (parts.next()?, parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
+        let is_shown = !gap.trim().contains("\n\n") && block.starts_with("toml\n");
+        let is_used = later.lines().any(|line| line.contains("leaselab") && line.contains(name));
+        (name.ends_with(".toml") && !(is_shown && is_used)).then(|| name.to_owned())
+    })
+}
+
 /// Follows a page from top to bottom in one folder, as a reader would.
 fn follow(page: &Page) {
     println!("following {}", page.name);
@@ -224,11 +246,7 @@ fn follow(page: &Page) {
         } else if let Some(scenario) = part.strip_prefix("toml\n") {
             follow_toml(&folder, named_file(parts[index - 1]).as_deref(), scenario);
         } else if part.starts_with("sh\n") || part.starts_with("yaml\n") {
-            let code =
-                part.lines().filter_map(|line| line.split(" #").next()).filter(|line| !line.starts_with("cargo "));
-            for (_, arguments) in code.filter_map(|line| line.trim().split_once("leaselab ")) {
-                follow_prose(page, &folder, &format!("`leaselab {arguments}`"));
-            }
+            follow_script(page, &folder, part);
         }
     }
 }
@@ -252,8 +270,27 @@ fn a_block_is_saved_under_the_name_in_its_sentence() {
 }
 
 #[test]
+fn a_file_that_the_reader_saves_is_shown_and_used() {
+    for page in Page::all() {
+        assert_eq!(unused_file(&page), None, "{}", page.name);
+    }
+    let unused = |rest: &str| unused_file(&Page::made_up(&format!("Save this as `a.toml`:\n\n{rest}")));
+    assert_eq!(unused("```toml\n```\n`leaselab gate a.toml`"), None);
+    assert!(unused("```toml\n```\n`leaselab gate b.toml`").is_some());
+    assert!(unused("```console\n```\n`leaselab gate a.toml`").is_some());
+}
+
+#[test]
+fn the_commands_for_schedulers_exist() {
+    for page in SCHEDULER_FILES.map(Page::read) {
+        follow_script(&page, &scratch("schedulers"), &page.text);
+    }
+}
+
+#[test]
 fn each_exception_is_needed() {
-    let pages = Page::all();
+    let mut pages = Page::all();
+    pages.extend(SCHEDULER_FILES.map(Page::read));
     for (start, reason) in EXCEPTIONS {
         assert!(pages.iter().any(|page| page.text.contains(start)), "no page shows {start} ({reason})");
     }

@@ -102,9 +102,9 @@ fn the_manual_names_every_command_field_and_property() {
         fields(&parsed(&std::fs::read_to_string(folder.join("results.json")).expect("it was written")), &mut names);
     }
     assert!(names.len() > 60, "{names:?}");
-    let results = page("reference/output.md");
+    let results = page("reference/json.md");
     for name in names {
-        assert!(results.contains(&format!("`{name}`")), "output.md does not name the field {name}");
+        assert!(results.contains(&format!("`{name}`")), "json.md does not name the field {name}");
     }
 
     let (faults, list) = (page("concepts/fault-model.md"), parsed(&leaselab("list --json")));
@@ -133,7 +133,7 @@ fn the_references_name_everything_there_is() {
         String::from_utf8(output.stderr).expect("it writes UTF-8")
     };
     let (trace, reference) =
-        (read(&root().join("tests/traces/daemon-crash.trace")), read(&root().join("docs/reference/output.md")));
+        (read(&root().join("tests/traces/daemon-crash.trace")), read(&root().join("docs/reference/traces.md")));
     let mut names = 0;
     for subject in ["A", "A.0", "d0", "d0 io 1"] {
         let bent = trace.replacen("\n\n", &format!("\n\n0.000000 {subject} unknown\n"), 1);
@@ -141,7 +141,7 @@ fn the_references_name_everything_there_is() {
         let list = error.split("expected ").nth(1).and_then(|rest| rest.split(", found").next()).expect("it says so");
         let list = list.split_once('(').map_or(list, |(_, list)| list.trim_end_matches(')'));
         for name in list.trim_start_matches("one of the keys ").trim_start_matches("one of ").split(", ") {
-            assert!(reference.contains(&format!("`{name}")), "output.md does not name {name}");
+            assert!(reference.contains(&format!("`{name}")), "traces.md does not name {name}");
             names += 1;
         }
     }

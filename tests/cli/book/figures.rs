@@ -65,7 +65,7 @@ fn counts_are_those_of_the_catalogue() {
     // The specification and the recorded data describe sanlock, not the catalogue.
     let is_about_sanlock = |page: &Page| page.name.starts_with("docs/spec") || page.name.starts_with("tests/data");
     Page::all().iter().filter(|page| !is_about_sanlock(page)).for_each(check_counts);
-    let page = Page::read("docs/reference/performance.md");
+    let page = Page::read("docs/internals/measurements.md");
     for row in page.table("Large worlds") {
         let name = row[0].split(' ').next().unwrap_or_default();
         let [old, new] =
@@ -82,11 +82,13 @@ fn rates(text: &str) -> Vec<(u64, u64)> {
 
 #[test]
 fn the_readme_quotes_current_rates_and_the_weakest() {
-    let page = Page::read("docs/concepts/trust.md");
-    let all = page.table("Would a bug be noticed?").iter().flat_map(|row| rates(row[2])).collect::<Vec<_>>();
+    let page = Page::read("docs/internals/comparison.md");
+    let all = page.table("How detection is measured").iter().flat_map(|row| rates(row[2])).collect::<Vec<_>>();
     assert!(all.iter().any(|(_, tried)| *tried == listed("mutants").len() as u64), "no row counts all mutants");
     let quoted = rates(&Page::read("README.md").text);
-    assert!(quoted.iter().all(|rate| all.contains(rate)), "README.md has {quoted:?}, and trust.md {all:?}");
+    assert!(quoted.iter().all(|rate| all.contains(rate)), "README.md has {quoted:?}, and comparison.md {all:?}");
+    let trust = Page::read("docs/concepts/trust.md");
+    assert_eq!(trust.table("Would a bug be noticed?").iter().flat_map(|row| rates(row[1])).collect::<Vec<_>>(), quoted);
     let weakest = all.iter().min_by_key(|(caught, tried)| 1000 * caught / tried).expect("there are rates");
     assert!(quoted.contains(weakest), "README.md lacks the weakest rate, {weakest:?}");
 }

@@ -70,11 +70,13 @@ fn a_path_to_a_moved_page_is_noticed() {
 
 #[test]
 fn the_contents_list_each_page() {
-    let listed = ["docs/README.md", "docs/spec/README.md"].map(|name| targets(&Page::read(name))).concat();
+    let listed = ["docs/README.md", "docs/internals/README.md", "docs/spec/README.md"]
+        .map(|name| targets(&Page::read(name)))
+        .concat();
     let is_chapter = |page: &&Page| page.name.starts_with("docs/") || !page.name.contains('/');
     for page in Page::all().iter().filter(is_chapter).filter(|page| page.name != "docs/README.md") {
         let path = root().join(&page.name).canonicalize().expect("it exists");
-        assert!(listed.contains(&path), "docs/README.md lacks {}", page.name);
+        assert!(listed.contains(&path), "no contents page lists {}", page.name);
     }
 }
 

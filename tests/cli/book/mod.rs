@@ -47,7 +47,7 @@ impl Page {
     fn all() -> Vec<Page> {
         let mut paths =
             ["README.md", "CONTRIBUTING.md", "ARCHITECTURE.md", "CHANGELOG.md"].map(|name| root().join(name)).to_vec();
-        for folder in ["docs", "real/cluster/reports", "scenarios/catalog", "tests/traces"] {
+        for folder in ["docs", "real/cluster", "scenarios/catalog", "tests/traces"] {
             files(&root().join(folder), "md", &mut paths);
         }
         paths.push(root().join("tests/data/README.md"));

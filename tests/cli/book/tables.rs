@@ -100,14 +100,13 @@ pub(crate) fn check_weak_points() {
 }
 
 pub(crate) fn check_machines() {
-    let page = Page::read("docs/findings/vms.md");
-    for row in page.table("Without leases") {
+    for row in Page::read("docs/internals/model-checker.md").table("Without leases") {
         check(&format!("check {} --verbose", row[2]), &format!(" {} steps", row[1]));
     }
-    for row in page.table("What leases do not prevent") {
+    for row in Page::read("docs/concepts/virtual-machines.md").table("What leases do not prevent") {
         check(&format!("simulate {} --profile sanlock_3_8_5", row[0]), "is violated");
     }
-    for row in page.table("What is often said") {
+    for row in Page::read("docs/internals/ovirt.md").table("What is often said") {
         check(&format!("simulate {} --verbose", row[2]), "1 of 1 verdicts as expected");
     }
 }
@@ -115,7 +114,7 @@ pub(crate) fn check_machines() {
 /// Searches of a million states or more take too long even for the deep test.
 #[test]
 fn the_state_counts_without_a_reduction_are_current() {
-    let (folder, page) = (scratch("reductions"), Page::read("docs/reference/performance.md"));
+    let (folder, page) = (scratch("reductions"), Page::read("docs/internals/measurements.md"));
     let most = if is_deep() || is_renewal() { 1_000_000 } else { 10_000 };
     for row in page.table("Reductions") {
         let world = Scenario::named(row[0]).expect("it is in the catalogue").text;

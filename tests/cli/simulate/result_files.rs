@@ -116,7 +116,7 @@ fn the_named_witness_of_a_property_comes_first() {
 fn workflows_use_actions_that_still_run() {
     let root = root();
     let mut used = 0;
-    for file in [".github/actions/gate/action.yml", "docs/guides/gate-in-ci.md", "docs/guides/many-computers.md"] {
+    for file in [".github/actions/gate/action.yml", "docs/guides/gate-in-ci.md", "docs/examples/shards-on-github.yml"] {
         let text = std::fs::read_to_string(root.join(file)).expect("it is there");
         for action in text.split("uses: actions/").skip(1) {
             let (name, version) =

@@ -63,7 +63,7 @@ pub(super) struct Knowledge {
 
 /// Returns the next state of an agent. The first rule that fits decides. If the result is `Starting` and the machine is
 /// not on the host, the caller starts the machine.
-/// docs/reference/ovirt.md#the-hosted-engine describes the states.
+/// docs/internals/ovirt.md#the-hosted-engine describes the states.
 pub(super) fn next_state(state: AgentState, known: Knowledge) -> AgentState {
     use AgentState::*;
     let Knowledge { age, own, score, elsewhere, best_score, .. } = known;
