@@ -4,7 +4,7 @@ mod words;
 
 use crate::Remedies;
 use crate::changes::Change;
-use crate::search::{Failure, Passed, Probe, Runs, Search, Stage};
+use crate::search::{Failure, Notes, Passed, Probe, Runs, Search, Stage};
 use crate::trials::Scope;
 use model::history::{Property, Symptom};
 use reports::account::Account;
@@ -69,6 +69,8 @@ struct Unmet {
     invariant: Option<Property>,
     /// The files that fail with a change that helps this one.
     rivals: Vec<usize>,
+    /// The settings of that change, one of those files, and why they are unsafe for it.
+    danger: Option<(Settings, usize, &'static str)>,
     /// The `max_downtime` with which it passes, in seconds.
     needed_limit: Option<u64>,
     /// What is left to do, if the cause was looked for.
@@ -272,7 +274,9 @@ impl Unmet {
                 .collect();
         }
         let invariant = property.filter(|it| !scenarios::cause::is_about_availability(*it));
-        Unmet { file, what, invariant, rivals, needed_limit: experiment.and_then(measure), advice: None }
+        let Notes { conflict, danger, .. } = &search.notes[file];
+        let danger = conflict.as_ref().zip(*danger).map(|((cure, _), (rival, why))| (cure.settings(), rival, why));
+        Unmet { file, what, invariant, rivals, danger, needed_limit: experiment.and_then(measure), advice: None }
     }
 }
 

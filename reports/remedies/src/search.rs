@@ -73,6 +73,8 @@ pub(crate) struct Notes {
     pub(crate) tried: Vec<(String, bool)>,
     /// The first change that has cured a run, and has made other files fail instead.
     pub(crate) conflict: Option<(Change, Vec<usize>)>,
+    /// Why that change is unsafe for one of those files, if it is.
+    pub(crate) danger: Option<(usize, &'static str)>,
 }
 
 pub(crate) struct Search<'a> {
@@ -80,7 +82,7 @@ pub(crate) struct Search<'a> {
     gate: Gate<'a>,
     /// A lesser violation that the search is about, and that must not just be counted.
     subject: Option<Property>,
-    /// The files that are left out, because no settings were found for them.
+    /// The files for which no settings were found. They may fail with a change, but it must not be unsafe for them.
     pub(crate) given_up: Vec<usize>,
     pub(crate) notes: Vec<Notes>,
     pub(crate) partial: Vec<Partial>,
@@ -214,10 +216,13 @@ impl<'a> Search<'a> {
         let own = attempt.failures.iter().find(|failure| failure.file == target.file);
         let is_new = |file: &usize| from.failures.iter().all(|failure| failure.file != *file);
         // A file that fails without harm, as for an event that never happens, does not argue against the change.
-        let harmed = attempt.failures.iter().filter(|failure| failure.symptom.is_some());
-        let others = harmed.map(|failure| failure.file).filter(is_new).collect::<Vec<_>>();
-        if own.is_none() && !others.is_empty() {
-            self.notes[target.file].conflict.get_or_insert((attempt.change.clone(), others));
+        let is_harmed =
+            |failure: &&Failure| failure.danger.is_some() || failure.symptom.is_some() && is_new(&failure.file);
+        let harmed = attempt.failures.iter().filter(is_harmed).collect::<Vec<_>>();
+        let notes = &mut self.notes[target.file];
+        if own.is_none() && !harmed.is_empty() && notes.conflict.is_none() {
+            notes.conflict = Some((attempt.change.clone(), harmed.iter().map(|failure| failure.file).collect()));
+            notes.danger = harmed.iter().find_map(|failure| Some((failure.file, failure.danger?)));
         }
         let promise = match own {
             None if attempt.failures.len() < from.failures.len() => Promise::FewerFailures,
@@ -250,7 +255,7 @@ impl<'a> Search<'a> {
     fn settle(&mut self, mut change: Change, stage: Stage) -> Result<Passed, Attempt> {
         let mut is_new = false;
         loop {
-            let failures = self.active().filter_map(|file| self.runs.first_failure(&change, file)).collect::<Vec<_>>();
+            let failures = self.failed_probes(&change).collect::<Vec<_>>();
             if failures.iter().any(|failure| self.is_to_count(&change, failure)) {
                 change.0.push(Item::counting_lesser());
                 continue;
@@ -266,6 +271,13 @@ impl<'a> Search<'a> {
                 Err(failure) => return Err(Attempt { change: needed, failures: vec![failure], is_new: true }),
             }
         }
+    }
+
+    fn failed_probes(&mut self, change: &Change) -> impl Iterator<Item = Failure> {
+        (0..self.runs.files()).filter_map(|file| match self.given_up.contains(&file) {
+            true => self.runs.stays_safe(change, file, false).err(),
+            false => self.runs.first_failure(change, file),
+        })
     }
 
     fn active(&self) -> impl Iterator<Item = usize> + use<> {
@@ -290,7 +302,7 @@ impl<'a> Search<'a> {
                 let is_led = follows && rest.0.iter().any(|other| other.leads(item));
                 let may_go =
                     item.follows == follows && (!is_led || self.active().all(|file| self.runs.has_already(item, file)));
-                if may_go && self.active().all(|file| self.runs.first_failure(&rest, file).is_none()) {
+                if may_go && self.failed_probes(&rest).next().is_none() {
                     needed = rest;
                 }
             }
@@ -306,6 +318,9 @@ impl<'a> Search<'a> {
         files.retain(|file| !change.0.is_empty() || self.runs.has_probes(*file));
         for file in files {
             all[file] = self.runs.judge(change, file, stage, &mut *self.gate)?;
+        }
+        for file in &self.given_up {
+            self.runs.stays_safe(change, *file, stage == Stage::FewSeeds)?;
         }
         Ok(all)
     }

@@ -138,7 +138,7 @@ impl Trials<'_> {
 
         let (mut gates, mut runs_per_seed) = (0, 1.0);
         let mut gate = |experiment: &Experiment<'_>, stage, actions: u64| {
-            let few = (SEEDS * 8_000 / actions.max(1)).clamp(1, SEEDS);
+            let few = few_seeds(actions);
             if stage == Stage::FewSeeds {
                 let judgement = self.judge(experiment, few, actions);
                 runs_per_seed = judgement.runs.max(1) as f64 / few as f64;
@@ -192,7 +192,7 @@ impl Trials<'_> {
         let report =
             self.effort.allowance().report(&changed.case(self.head)).filter(|it| is_cure(it, self.original))?;
         let (experiment, actions) = (Experiment::of(&changed.scenario, changed.profile), report.outcome.actions);
-        let judgement = self.judge(&experiment, (SEEDS * 8_000 / actions.max(1)).clamp(1, SEEDS), actions);
+        let judgement = self.judge(&experiment, few_seeds(actions), actions);
         let result = match judgement.failure.clone() {
             None if judgement.ruling().is_green() => Ok(judgement),
             None => self.may_be_cause(&changed, None, None).then(|| Err(judgement.gaps.first().unwrap_or_default()))?,
@@ -249,4 +249,9 @@ impl Trials<'_> {
             ..Remedies::default()
         }
     }
+}
+
+/// Returns the number of seeds for a first look at a change, which is less if one run takes many `actions`.
+fn few_seeds(actions: u64) -> u64 {
+    (SEEDS * 8_000 / actions.max(1)).clamp(1, SEEDS)
 }

@@ -223,9 +223,9 @@ impl Answer<'_> {
         let outputs = outputs.describing(judged, |index| {
             let check = checked.get(index)?;
             let mut layout = check.layout_of_failure(&may_go_on);
-            layout
-                .explanation
-                .extend(self.remedies.iter().filter(|it| remedies::is_about(it, check)).flat_map(remedies::paragraphs));
+            layout.explain(
+                self.remedies.iter().filter(|it| remedies::is_about(it, check)).flat_map(remedies::paragraphs),
+            );
             Some(layout.to_string())
         });
         outputs.write_gate(self.self_tests, judged, scope)

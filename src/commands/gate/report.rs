@@ -87,7 +87,11 @@ pub(super) fn with_advice(mut layout: Layout, checked: &[GateCheck<'_>], all: &[
     } else {
         layout.explanation.push(Paragraph::of_advice(&format!("{}\n{}", first_step(worst), other_ways(worst, &wrong))));
     }
-    layout.explanation.extend(all.iter().flat_map(remedies::paragraphs));
+    let mut paragraphs = all.iter().flat_map(remedies::paragraphs);
+    if all.first().is_some_and(|remedy| remedies::is_about(remedy, worst)) {
+        layout.explain(paragraphs.next());
+    }
+    layout.explanation.extend(paragraphs);
     layout
 }
 

@@ -116,3 +116,48 @@ fn a_long_io_timeout_for_sanlock_5_comes_with_its_watchdog_timeout() {
     assert_has(&text, &["`watchdog_fire_timeout = 70`"]);
     confirm(&folder, &remedies[0]);
 }
+
+/// Writes a cluster of oVirt on iSCSI with these files, each of which includes it.
+fn ovirt_with(test: &str, files: &[(&str, &str)]) -> PathBuf {
+    let folder = crate::support::folder(&format!("cluster-{test}"));
+    run(&folder, "scenario new --product ovirt --storage iscsi -o all/", 0);
+    std::fs::create_dir(folder.join("own")).unwrap();
+    std::fs::copy(folder.join("all/cluster.toml"), folder.join("own/cluster.toml")).unwrap();
+    for (name, text) in files {
+        std::fs::write(folder.join(format!("own/{name}.toml")), format!("include = 'cluster.toml'\n{text}\n")).unwrap();
+    }
+    folder
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_remedy_adds_a_hazard_to_a_file_that_fails_anyway() {
+    let long = "event = [{ at = '180s..240s', do = 'cut', lasts = '220s' }]\nexpect.never = ['kill', 'reset']";
+    let upgraded = "run.profile = 'sanlock_5_1'\nevent = [{ at = '200s', host = 'node1', do = 'power-loss' }]\n\
+                    expect.max_downtime = '10s'";
+    let folder = ovirt_with("hazard", &[("long", long), ("upgraded", upgraded)]);
+    let (text, remedies) = red(&folder, "own --quick --seeds 4");
+    assert_eq!(remedies[0]["set"], Value::Null, "{text}");
+    assert_has(&text, &["long conflicts with upgraded", "unsafe for upgraded: a host that joins can take the lease"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_remedy_trades_downtime_for_a_split_brain() {
+    let power = "event = [{ at = '201s', do = 'power-loss', lasts = '30s' }]\nexpect.max_downtime = '150s'";
+    let restart = "event = [{ at = '100s', host = 'node1', do = 'kill-daemon', lasts = '1s' }, \
+                   { at = '130s', host = 'node2', do = 'start-vm', vm = 'vm1' }]";
+    // A reset ends the runs of the first before their split brain. The second is green, and outvoted.
+    let limited = format!("{restart}\nexpect.never = ['reset']");
+    let clusters = [
+        vec![("power", power), ("restart", &*limited)],
+        vec![("power", power), ("power-again", power), ("restart", restart)],
+    ];
+    for (index, files) in clusters.iter().enumerate().take(crate::support::depth(1, 2)) {
+        let folder = ovirt_with(&format!("trade-{index}"), files);
+        edit(&folder.join("own/cluster.toml"), "our_host_name = true", "our_host_name = false");
+        let (text, remedies) = red(&folder, "own --quick --seeds 1");
+        assert!(!remedies[0]["set"].to_string().contains("our_host_name"), "{text}");
+        assert_has(&text, &["conflicts with restart"]);
+    }
+}

@@ -55,6 +55,20 @@ impl Layout {
         }
     }
 
+    /// Adds paragraphs to the explanation. One that has the title of the paragraph before it continues that.
+    pub fn explain(&mut self, paragraphs: impl IntoIterator<Item = Paragraph>) {
+        for paragraph in paragraphs {
+            match (self.explanation.last_mut(), paragraph) {
+                (Some(Paragraph::Titled { title, text }), Paragraph::Titled { title: own, text: more })
+                    if *title == own =>
+                {
+                    *text += &format!("\n{more}");
+                }
+                (_, paragraph) => self.explanation.push(paragraph),
+            }
+        }
+    }
+
     /// For a result, with the account of its run if it has one. The command `again` repeats it.
     pub fn of_result(
         judged: &CheckResult,

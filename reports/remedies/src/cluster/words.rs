@@ -83,9 +83,7 @@ impl Found<'_> {
             return vec![format!("{these} {whole}:")];
         }
         let conflicts = self.unmet.iter().filter(|unmet| !unmet.rivals.is_empty());
-        let conflicts =
-            conflicts.map(|it| format!(" {} conflicts with {}.", self.list([it.file]), self.list(it.rivals.clone())));
-        let mut text = conflicts.collect::<String>();
+        let mut text = conflicts.map(|unmet| self.conflict(unmet)).collect::<String>();
         if all > 1 || !text.is_empty() {
             text.insert_str(0, &format!("No safe setting that leaselab tried passes {whole}."));
         }
@@ -93,6 +91,14 @@ impl Found<'_> {
             text += &format!(" {these} all but {}:", shown(&listed(&unmet)));
         }
         Vec::from_iter((!text.is_empty()).then(|| text.trim_start().to_owned()))
+    }
+
+    fn conflict(&self, unmet: &Unmet) -> String {
+        let (name, rivals) = (self.list([unmet.file]), self.list(unmet.rivals.clone()));
+        let danger = unmet.danger.as_ref().map(|(settings, rival, why)| {
+            format!(" {settings} would help, but is unsafe for {}: {why}.", self.list([*rival]))
+        });
+        format!(" {name} conflicts with {rivals}.{}", danger.unwrap_or_default())
     }
 
     fn settings(&self) -> impl Iterator<Item = String> {
@@ -157,6 +163,9 @@ impl Found<'_> {
                         self.list(own.to_vec())
                     );
                 }
+            }
+            if self.names(all).len() == 1 {
+                lines[0] += " Then gate all files that include it.";
             }
         }
         if !self.cured.is_empty() {

@@ -32,18 +32,28 @@ pub(crate) struct Failure {
     pub(crate) symptom: Option<Symptom>,
     /// What went wrong, as a clause. Empty: the change cannot be used.
     pub(crate) what: String,
+    /// Why the change is unsafe for the file, as a clause. No limit of the file can make up for that.
+    pub(crate) danger: Option<&'static str>,
     pub(super) digest: u64,
 }
 
 impl Failure {
     fn without_run(file: usize, what: String) -> Failure {
-        Failure { file, probe: None, property: None, symptom: None, what, digest: 0 }
+        Failure { file, probe: None, property: None, symptom: None, what, danger: None, digest: 0 }
+    }
+
+    fn of_danger(file: usize, danger: &'static str) -> Failure {
+        Failure { danger: Some(danger), ..Failure::without_run(file, String::new()) }
+    }
+
+    fn is_split_brain(&self) -> bool {
+        self.property.is_some_and(|property| property.rule().is_split_brain)
     }
 
     /// Whether it is a split brain, a kill or a reset in the place of less harm.
     pub(crate) fn is_worse_than(&self, other: &Failure) -> bool {
         let rank = |it: &Failure| match it.symptom {
-            _ if it.property.is_some_and(|property| property.rule().is_split_brain) => 3,
+            _ if it.is_split_brain() => 3,
             Some(Symptom::ForbiddenReset) => 2,
             Some(Symptom::ForbiddenKill) => 1,
             _ => 0,
@@ -143,9 +153,46 @@ impl<'a> Runs<'a> {
 
     /// Like [`Runs::experiment`], but also refuses a change with a hazard.
     fn safe_experiment(&self, change: &Change, file: usize) -> Option<Experiment<'static>> {
+        self.experiment(change, file).filter(|it| self.hazard(it, change, file).is_none())
+    }
+
+    fn hazard(&self, changed: &Experiment<'_>, change: &Change, file: usize) -> Option<&'static str> {
         let File { original, profile, .. } = &self.files[file];
-        self.experiment(change, file)
-            .filter(|it| against(it.scenario(), original.scenario(), *profile, &change.settings()).is_empty())
+        against(changed.scenario(), original.scenario(), *profile, &change.settings()).first().map(|it| it.kind.words())
+    }
+
+    /// Returns the failure of a file that could not be run with a change, with the hazard if that is the reason.
+    fn unusable(&self, change: &Change, file: usize) -> Failure {
+        let danger = self.experiment(change, file).and_then(|it| self.hazard(&it, change, file));
+        Failure { danger, ..Failure::without_run(file, String::new()) }
+    }
+
+    /// Fails if a change gives a file a hazard, or its first split brain. A limit may end a run before its split brain, so
+    /// `samples` adds runs that go on past any harm.
+    pub(super) fn stays_safe(&mut self, change: &Change, file: usize, samples: bool) -> Result<(), Failure> {
+        if change.0.is_empty() {
+            return Ok(());
+        }
+        if let Some(hazard) = self.unusable(change, file).danger {
+            return Err(Failure::of_danger(file, hazard));
+        }
+        if self.has_split_brain(change, file, samples) && !self.has_split_brain(&Change::default(), file, true) {
+            return Err(Failure::of_danger(file, "it then has a split brain"));
+        }
+        Ok(())
+    }
+
+    fn has_split_brain(&mut self, change: &Change, file: usize, samples: bool) -> bool {
+        let probes = self.files[file].probes.clone();
+        if probes.into_iter().any(|probe| self.repeat(change, file, probe).is_err_and(|it| it.is_split_brain())) {
+            return true;
+        }
+        let Some(experiment) = self.experiment(change, file).filter(|_| samples) else { return false };
+        let shows_one = |report: &RunReport| {
+            let last = report.outcome.verdict.property().and_then(Property::from_id);
+            report.outcome.passed.iter().chain(&last).any(|property| property.rule().is_split_brain)
+        };
+        self.count_past_harm(&experiment, |report| usize::from(shows_one(report))) > 0
     }
 
     pub(super) fn hazards(&self, change: &Change, file: usize) -> usize {
@@ -184,9 +231,9 @@ impl<'a> Runs<'a> {
             Some(report) if has_passed(&report) => Ok(()),
             Some(RunReport { outcome: scenarios::Outcome { verdict: Verdict::Violated(it), digest, .. }, .. }) => {
                 let (property, symptom) = (Some(it.property), Some(it.symptom));
-                Err(Failure { file, probe: Some(probe), property, symptom, what: it.what, digest })
+                Err(Failure { file, probe: Some(probe), property, symptom, what: it.what, danger: None, digest })
             }
-            _ => Err(Failure::without_run(file, String::new())),
+            _ => Err(self.unusable(change, file)),
         };
         self.known.insert(key, result.clone());
         result
@@ -249,13 +296,12 @@ impl<'a> Runs<'a> {
         stage: Stage,
         gate: Gate<'_>,
     ) -> Result<Option<(Judgement, u64)>, Failure> {
-        let unusable = || Failure::without_run(file, String::new());
-        let experiment =
-            self.safe_experiment(change, file).filter(|_| (self.runner.may_go_on)()).ok_or_else(unusable)?;
+        let experiment = self.safe_experiment(change, file).filter(|_| (self.runner.may_go_on)());
+        let experiment = experiment.ok_or_else(|| self.unusable(change, file))?;
         let judged = gate(&experiment, stage, self.files[file].actions);
         let has_failed = judged.as_ref().is_some_and(|(judgement, _)| judgement.failure.is_some());
         if stage == Stage::FewSeeds && !has_failed && self.adds_kills(&experiment, file) {
-            return Err(Failure { symptom: Some(Symptom::ForbiddenKill), ..unusable() });
+            return Err(Failure { symptom: Some(Symptom::ForbiddenKill), ..self.unusable(change, file) });
         }
         let Some((judgement, seeds)) = judged else { return Ok(None) };
         if judgement.ruling().is_green() {
@@ -317,13 +363,16 @@ impl<'a> Runs<'a> {
         self.count_kills(experiment) > unchanged
     }
 
-    /// Counts the kills and resets in runs that continue past any harm.
     fn count_kills(&self, experiment: &Experiment<'_>) -> usize {
+        self.count_past_harm(experiment, |report| report.harm.kills.len() + report.harm.resets.len())
+    }
+
+    /// Adds up what `count` finds in [`KILL_SEEDS`] runs that continue past any harm.
+    fn count_past_harm(&self, experiment: &Experiment<'_>, count: impl Fn(&RunReport) -> usize + Sync) -> usize {
         let may_go_on = self.runner.may_go_on;
         let counts = experiment.sample(RunKind::Plain, 0..KILL_SEEDS, self.runner, |mut case| {
             case.wanted = Some(Property::Exclusion);
-            let harm = RunRequest::of(&case).go_on(|_| may_go_on()).run().harm;
-            Some(harm.kills.len() + harm.resets.len())
+            Some(count(&RunRequest::of(&case).go_on(|_| may_go_on()).run()))
         });
         counts.into_iter().sum()
     }
