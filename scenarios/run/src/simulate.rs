@@ -225,6 +225,8 @@ fn perform(cx: &mut Simulation<'_>, entry: Entry, what: QueuedStep) {
             Some(first) => cx.retry_if_refused(entry, Host(0), Err(first)),
             None => {
                 cx.queue.remove(entry);
+                // No event may have come since the last planned stop.
+                cx.run_sink.note_late_handovers(cx.now);
                 forbidden::audit(cx, true);
                 if cx.verdict.is_none() {
                     match overtime::next_look(cx) {

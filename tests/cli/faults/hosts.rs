@@ -282,8 +282,17 @@ fn a_volume_is_down_until_its_standby_host_has_it() {
     let kill = "at = '100s', host = 'A', do = 'kill-lvmlockd', lasts = '10s'";
     edit(&folder, |text| text.replace(kill, "at = '190s', host = 'B', do = 'cut'"));
     assert_has(&run(&folder, "simulate my.toml --seed 0", 1), &["I-UP is violated", "5:20"]);
+    let cut = read(&folder.join("my.toml"));
     edit(&folder, |text| text.replace("do = 'cut'", "do = 'stop-group'"));
     run(&folder, "simulate my.toml --seed 0", 0);
+    // A host stands by again after its reboot. And the wait counts even if nothing at all happens afterwards.
+    let reboot =
+        "{ at = '50s', host = 'B', do = 'stop-group' }, { at = '70s', host = 'B', do = 'power-loss', lasts = '9s' }";
+    let silence = "{ at = '195s', host = 'B', do = 'power-loss' }, { at = '205s', host = 'A', do = 'power-loss' }";
+    for events in [reboot, silence] {
+        edit(&folder, |_| cut.replace("event = [", &format!("event = [{events}, ")));
+        assert_has(&run(&folder, "simulate my.toml --seed 0", 1), &["vg0/lv was down for longer"]);
+    }
 }
 
 #[test]

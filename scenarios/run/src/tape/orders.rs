@@ -30,6 +30,11 @@ impl Orders {
         !self.handovers.is_empty()
     }
 
+    /// A host starts its groups when it boots.
+    pub(super) fn note_boot(&mut self, host: Host) {
+        self.resting.retain(|(resting, _)| *resting != host);
+    }
+
     /// Whether a person wants this to be out of use.
     pub(crate) fn is_stopped(&self, it: Protected) -> bool {
         self.stops.contains(&it) && !self.starts.contains_key(&it)
@@ -71,7 +76,7 @@ impl RunSink<'_> {
 
     /// Gives the standby hosts two attempts after a planned stop, because the first may meet the release. If none has the
     /// volume by then, it has been down since the stop.
-    pub(super) fn note_late_handovers(&mut self, now: Instant) {
+    pub(crate) fn note_late_handovers(&mut self, now: Instant) {
         let allowed = 2 * (self.scenario.workload.retry.high + SECOND);
         let is_late = |(_, stop): &(&ResourceIx, &Instant)| now.micros_since(**stop) > allowed;
         while let Some((&lock, &stop)) = self.orders.handovers.iter().find(is_late) {
