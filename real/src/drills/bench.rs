@@ -111,6 +111,8 @@ pub(super) struct Bench<'a> {
     pub(super) struck: Option<&'static str>,
     /// Whether a step has had another result than usual.
     pub(super) has_deviated: bool,
+    /// The steps that have another result even without a trouble. Only the invariants judge them.
+    pub(super) lapses: Vec<&'static str>,
     /// The steps so far, with their results.
     pub(super) transcript: Vec<String>,
     /// How many lines of the transcript precede the rounds.
@@ -145,6 +147,7 @@ impl<'a> Bench<'a> {
             step,
             struck,
             has_deviated,
+            lapses: Vec::new(),
             transcript,
             first_steps,
             logs,

@@ -47,7 +47,7 @@ fn run(sanlock: &Sanlock, drill: &Drill) -> DrillReport {
 
 /// Carries out the steps before the round.
 fn prepare(bench: &mut Bench<'_>, drill: &Drill) -> Result<(), Stop> {
-    steps::run(bench, &drill.steps, Demand::Results)?;
+    steps::run(bench, &drill.steps, first_demand(drill))?;
     bench.first_steps = bench.transcript.len();
     bench.losses.clear();
     Ok(())
@@ -56,7 +56,12 @@ fn prepare(bench: &mut Bench<'_>, drill: &Drill) -> Result<(), Stop> {
 /// Carries out the steps of a drill and its first round.
 fn begin(bench: &mut Bench<'_>, drill: &Drill) -> Result<(), Stop> {
     prepare(bench, drill)?;
-    steps::run(bench, &drill.round, Demand::Results)
+    steps::run(bench, &drill.round, first_demand(drill))
+}
+
+/// A wrong result can be accepted, so it must not keep the troubles from striking.
+fn first_demand(drill: &Drill) -> Demand {
+    if drill.has_trouble() { Demand::Rehearsal } else { Demand::Results }
 }
 
 /// Lets the trouble strike at each of its places in turn. After a finding, goes on with new programs.
@@ -68,10 +73,12 @@ fn sweep<'a>(
     report: &mut DrillReport,
 ) {
     let round = Round { drill, trouble, usual_losses: std::mem::take(&mut bench.losses) };
+    let lapses = bench.lapses.clone();
     let mut is_spent = !drill.is_repeatable;
     for nth in 1..=PLACES_MAX {
         if is_spent {
             bench = Bench::new(sanlock);
+            bench.lapses.clone_from(&lapses);
             let begun = if drill.is_repeatable { begin(&mut bench, drill) } else { prepare(&mut bench, drill) };
             if begun.is_err() {
                 return;
@@ -101,9 +108,14 @@ struct Round<'a> {
 impl Round<'_> {
     fn run(&self, bench: &mut Bench<'_>, demand: Demand) -> Result<(), Stop> {
         bench.losses.clear();
-        steps::run(bench, &self.drill.round, demand)?;
+        let result = steps::run(bench, &self.drill.round, demand);
         let loss = bench.losses.iter().find(|loss| !self.usual_losses.contains(loss));
-        loss.map_or(Ok(()), |loss| Err(Stop::new(Flaw::LostLease, loss.clone())))
+        match (loss, &result) {
+            (Some(loss), Ok(()) | Err(Stop { flaw: Flaw::WrongResult, .. })) => {
+                Err(Stop::new(Flaw::LostLease, loss.clone()))
+            }
+            _ => result,
+        }
     }
 
     /// Lets the trouble strike at its `nth` place.

@@ -29,6 +29,9 @@ pub(super) enum Demand {
     /// Any results that the invariants allow. Each step must end, no program may crash, and the step in which
     /// the trouble strikes is still refused if it must be.
     Answers,
+    /// Like `Answers`, before any trouble. A step with another result becomes a lapse, which the drill without the
+    /// trouble reports.
+    Rehearsal,
 }
 
 /// The result of a step.
@@ -111,6 +114,9 @@ fn run_one(bench: &mut Bench<'_>, (step, turn): (&'static str, i64), demand: Dem
         Some(text) => format!("the reply to `{action}` lacks {text}"),
         None => return Ok(()),
     };
+    if bench.lapses.contains(&step) {
+        return Ok(());
+    }
     bench.has_deviated = true;
     // Up to the trouble, the hosts were as usual, so the reason for a refusal still holds.
     let is_granted = was_undisturbed && outcome.result == "0" && is_refused_claim(action, results);
@@ -118,6 +124,10 @@ fn run_one(bench: &mut Bench<'_>, (step, turn): (&'static str, i64), demand: Dem
         Demand::Results => Err(Stop::new(Flaw::WrongResult, wrong)),
         Demand::Answers if is_granted => Err(Stop::new(Flaw::WrongGrant, wrong)),
         Demand::Answers => Ok(()),
+        Demand::Rehearsal => {
+            bench.lapses.push(step);
+            Ok(())
+        }
     }
 }
 

@@ -5,20 +5,6 @@ use crate::support::{LEASELAB, SANLOCK, depth, folder, json, read, sanlock_is_in
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-/// One host uses the value of its lease, and many of its I/Os time out.
-const LATE_VALUE: &str = r#"
-[cluster]
-hosts = 1
-[workload]
-hold = "1s"
-value_one_in = 1
-[faults]
-mix = "uniform"
-slow-io = { one_in = 12, lasts = "12s" }
-[run]
-duration = "600s"
-"#;
-
 /// Writes a script with the name of the mistake, which starts sanlock with it.
 pub(crate) fn with_mistake(folder: &Path, mistake: &str) {
     std::fs::write(folder.join("mistakes.c"), include_str!("mistakes.c")).unwrap();
@@ -111,23 +97,20 @@ fn a_differing_conversation_is_explained_and_a_crash_cannot_be_accepted() {
 
 #[test]
 #[ignore = "slow"]
-fn only_a_crash_that_fits_a_known_bug_is_accepted_and_only_by_its_name() {
+fn only_a_crash_that_fits_a_known_bug_is_accepted() {
     if !sanlock_is_installed() {
         return;
     }
     let here = &folder("real-known-crash");
     ["late-value", "late-record", "late-value-trap"].into_iter().for_each(|mistake| with_mistake(here, mistake));
-    std::fs::write(here.join("value.toml"), LATE_VALUE).unwrap();
-    let gate = |rest: &str| format!("gate value.toml --accepted known --sanlock ./{rest}");
+    let gate = |rest: &str| format!("gate all-together --accepted known --sanlock ./{rest}");
     for other in ["late-record", "late-value-trap"] {
-        says(here, &gate(&format!("{other} --only value:1 --accept")), 1, "sanlock has failed");
+        says(here, &gate(&format!("{other} --only all-together:4 --accept")), 1, "sanlock has failed");
     }
-    says(here, &gate("late-value --quick --fail-fast --accept"), 1, "fits a known bug");
-    assert!(!read(&here.join("known")).contains("value:"));
-    says(here, &gate("late-value --only value:1 --json gate.json"), 1, "fits a known bug");
-    assert_ne!(json(&here.join("gate.json"))["results"][0]["standing"], "expected");
-    says(here, &gate("late-value --only value:1 --accept"), 0, "GREEN");
-    let output = super::run(LEASELAB, here, &gate("late-value --only value:1"), 0);
+    std::fs::write(here.join("known"), "").unwrap();
+    says(here, &gate("late-value --only all-together:4"), 1, "fits a known bug");
+    says(here, &gate("late-value --only all-together:4 --accept"), 0, "GREEN");
+    let output = super::run(LEASELAB, here, &gate("late-value --only all-together:4"), 0);
     assert!(output.contains("last log lines") && !output.contains("cmd_status"), "{output}");
 }
 

@@ -2,8 +2,9 @@
 //! so a maintainer may accept it. It stays red until then, because the signs do not rule another cause out.
 
 use model::{Event, Instant};
+use scenarios::origin::is_own;
 use scenarios::timeouts::io_timeouts;
-use scenarios::{Case, WholeRun};
+use scenarios::{Case, ProfileName, WholeRun};
 
 const LATE_VALUE: &str =
     "3.8.5 frees the buffer of a lease's value twice if an I/O on it has timed out, as one has here";
@@ -14,7 +15,8 @@ const SIGNS_OF_FREED_MEMORY: [&str; 4] = ["with SIGABRT", "with SIGSEGV", "doubl
 
 /// Describes the known bug that fits a crash with this text, at this time. `None`: there is none.
 pub(super) fn known_crash(what: &str, at: Instant, run: &WholeRun, case: &Case<'_>) -> Option<&'static str> {
-    if !what.starts_with("sanlock ") {
+    // Nothing is known of the causes in sanlock 5, and a user's own file must pass whatever the cause.
+    if !what.starts_with("sanlock ") || case.profile == ProfileName::Sanlock51 || is_own(case.scenario) {
         return None;
     }
     if what.contains("heap-buffer-overflow") && what.ends_with(" in crc32c") {

@@ -111,7 +111,7 @@ impl RealGate {
         let reference = if self.baseline.is_some() { "the baseline" } else { &format!("the engine's {profile}") };
         match (new, &judged.property) {
             (Some(run), _) => judged.why = format!("{}; {reference} does not fail in this way", run.outcome.verdict),
-            (None, Some(_)) if runs.iter().any(|run| run.ends_in_known_crash) => {
+            (None, Some(_)) if runs.iter().any(|run| run.ends_in_known_crash) && judged.unrepeatable.is_none() => {
                 "a crash fits a known bug of sanlock, and is accepted".clone_into(&mut judged.why);
             }
             (None, Some(property)) if has_unnamed && judged.unrepeatable.is_none() => {

@@ -106,3 +106,32 @@ impl Review {
         file.map_or(Ok(()), |file| file.renew(findings, was_checked, self.reason.as_deref()))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_known_crash_is_accepted_only_by_its_name() {
+        let after_accept = |standing, only: &[&str]| {
+            let given = ReviewOptions {
+                baseline: None,
+                strict: false,
+                accepted: None,
+                accept: true,
+                reason: None,
+                only: only.iter().map(ToString::to_string).collect(),
+                cache: None,
+            };
+            let (name, headline, details, transcript, aftermath, fingerprints, command) = Default::default();
+            let mut finding =
+                Finding { name, standing, headline, details, transcript, aftermath, fingerprints, command };
+            Review::of_real_build(&given).unwrap().apply(&mut finding);
+            finding.standing
+        };
+        assert_eq!(after_accept(Standing::Wrong, &[]), Standing::Accepted);
+        assert_eq!(after_accept(Standing::KnownCrash, &[]), Standing::KnownCrash);
+        assert_eq!(after_accept(Standing::KnownCrash, &["swarm:1"]), Standing::Accepted);
+        assert_eq!(after_accept(Standing::Broken, &["swarm:1"]), Standing::Broken);
+    }
+}
