@@ -214,7 +214,7 @@ pub fn document() -> String {
     let mut text = format!(
         "### Two owners with real daemons\n\n\
          A scenario with a star goes beyond the [fault model](../concepts/fault-model.md#the-fault-model), so its two \
-         owners are not a bug in sanlock.\n\n\
+         owners alone do not prove a bug in sanlock.\n\n\
          {}\n### Two hosts write to one volume\n\n\
          In these scenarios of [shared LVM](../guides/shared-lvm.md), sanlock and wdmd are real, and lvmlockd is \
          simulated.\n\

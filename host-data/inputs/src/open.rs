@@ -18,7 +18,8 @@ const START: u64 = SAMPLE as u64;
 const PEEK: u64 = 256 << 10;
 /// After how many bytes [`Source::read_document`] must know what it reads.
 const DOCUMENT_START: usize = 1 << 20;
-/// The largest file whose NUL bytes are skipped without a limit. A TiB of them would take many minutes.
+/// The largest file whose NUL bytes are skipped without a limit. logrotate's `copytruncate` can leave that many, but
+/// a TiB of them would take many minutes.
 const SPARSE_LOG_MAX: u64 = 4 << 30;
 
 /// Why a file cannot be read: one sentence after its name.

@@ -21,7 +21,7 @@ const CLASSES: [(Class, &str, &str); 4] = [
     (
         Class::Overridden,
         "After an overridden guard or a duplicate host id",
-        "These are not sanlock bugs. They show what an operator's script or mistake can cost.",
+        "Each needs an overridden guard or an operator's mistake, though some also use a known bug.",
     ),
 ];
 

@@ -127,18 +127,14 @@ impl BallotReport {
                      code can actually receive.\n\
                      Assumed:\n  -  {}.\n\
                      Not covered by that search: {}.\n",
-                    listed(&hosts.iter().map(String::as_str).collect::<Vec<_>>()),
+                    text::list::listed(&hosts.iter().map(String::as_str).collect::<Vec<_>>()),
                     self.invariants.join(", "),
                     counted(self.views, "abstract state"),
-                    listed(self.faults),
+                    text::list::listed(self.faults),
                     self.assumptions.join(";\n  -  "),
-                    listed(self.not_covered),
+                    text::list::listed(self.not_covered),
                 )
             }
         }
     }
-}
-
-fn listed(items: &[&str]) -> String {
-    items.split_last().map(|(last, others)| format!("{} and {last}", others.join(", "))).unwrap_or_default()
 }

@@ -74,12 +74,7 @@ pub fn parse_stored(name: &str, file: &str, text: &str) -> Result<Scenario, BadS
     })
 }
 
-/// Returns the scenario as if its file had this `key` under `[run]`.
-pub fn with_key_of_run(scenario: &Scenario, key: &str, value: &str) -> Scenario {
-    with_key(scenario, ["run", key], value)
-}
-
-/// The same for a key of any table.
+/// Returns the scenario as if its file had this key, which is given with its table.
 pub fn with_key(scenario: &Scenario, path: [&str; 2], value: &str) -> Scenario {
     let text = with_entry(&scenario.text, &path, value).expect("a table takes a key");
     let named = with_text(scenario, &text).expect("the caller has tested the value");

@@ -14,7 +14,7 @@ use model::history::Property;
 use scenario_file::acceptance::{Acceptance, with_fixes};
 use scenario_file::origin::is_of_user;
 use scenario_file::origin::is_own;
-use scenario_file::origin::with_key_of_run;
+use scenario_file::origin::with_key;
 use scenario_file::profile::ProfileName;
 use scenario_file::scenario::Witness;
 use scenario_file::scenario::{Expected, Scenario};
@@ -78,13 +78,13 @@ fn under(scenario: &Scenario, profile: ProfileName) -> Scenario {
     if scenario.profile == Some(profile) || !scenario.can_run_under(profile) {
         return scenario.clone();
     }
-    let named = with_key_of_run(scenario, "profile", &format!("\"{profile}\""));
+    let named = with_key(scenario, ["run", "profile"], &format!("\"{profile}\""));
     let has_result =
         || scenario.table().is_ok_and(|file| file.get("expect").and_then(|it| it.get(profile.id())).is_some());
     let is_of_file = scenario.check.is_none() && (scenario.profile.is_none() || has_result());
     let has_demand = |scenario: &Scenario| unused(scenario).iter().any(|key| key.is_demand);
     if is_of_file && has_demand(&named) && !has_demand(scenario) {
-        with_key_of_run(&named, "other_profiles", "true")
+        with_key(&named, ["run", "other_profiles"], "true")
     } else {
         named
     }

@@ -225,7 +225,7 @@ impl<'a> Reader<'a> {
             false => None,
         };
         let replay = match self.peek().is_some_and(|line| line.starts_with("replay ")) {
-            true => self.read_field("replay", "\"by seed\"", |text| {
+            true => self.read_field("replay", "\"by seed\" or \"by actions, retest by seed\"", |text| {
                 Replay::STATED.iter().find(|(words, _)| *words == text).map(|(_, way)| *way)
             })?,
             false => Replay::ByActions,
