@@ -270,6 +270,17 @@ fn test_other_cause(number: u64, dice: &mut RandomStream) -> Vec<String> {
     broken.collect()
 }
 
+/// Compares the figures of a file that counts the lesser violation after a late release.
+fn test_counted_violation(number: u64, dice: &mut RandomStream) -> Vec<String> {
+    let work = "workload = { processes = 1, hold = '0s..3s', idle = '0s..1s', retry = '100ms..2s' }";
+    let write = "after = 'grant', of = 'A', nth = 2, host = 'A', do = 'io', io = 'write', area = 'leader'";
+    let event = format!("{{ {write}, effect = '{}s..60s', answer = '60s..65s' }}", 20 + dice.below(20));
+    let file = file_with(&[work, "expect.lesser_violations = 'count'"], event);
+    let mut trial = Trial::new(&format!("laws-{number}-counted"), file);
+    trial.test_figures();
+    trial.broken
+}
+
 /// `check` must not advise the end of a paused VM where the agent sees to that.
 fn test_advice_of_check(number: u64, dice: &mut RandomStream) -> Vec<String> {
     let vm = ["resource = [{ name = 'db' }]", "vm = [{ name = 'db', on = 'A', lease = 'db', resume = 'kill' }]"];
@@ -300,6 +311,7 @@ fn test_file(number: u64) -> (&'static str, Vec<String>) {
         0 => test_cure(number, dice),
         2 => test_other_cause(number, dice),
         4 => test_advice_of_check(number, dice),
+        6 => test_counted_violation(number, dice),
         _ => Vec::new(),
     });
     if ruling == "holds" {
