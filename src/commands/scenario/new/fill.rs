@@ -113,6 +113,7 @@ pub(super) fn text(template: &str, arguments: &New, statement: Option<Statement>
         }
         "first" => hosts[0].clone(),
         "second" => hosts[1].clone(),
+        "first vm" => toml_string(&machines[0]),
         "other hosts" => hosts[1..].iter().map(|host| format!("[[host]]\nlabel = {host}\n{late}\n")).collect(),
         "others" => hosts[1..].join(", "),
         "queue" => (2 * io_timeout).to_string(),
