@@ -219,6 +219,16 @@ fn files_that_no_value_suits_together_are_named() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn failed_writes_are_blamed_on_the_file_that_has_them() {
+    let folder = folder("sweep-failed-writes");
+    run(&folder, "scenario new --product ovirt --storage iscsi -o leases/", 0);
+    let text =
+        run(&folder, "what-if leases/host-dies.toml leases/storage-lost.toml --sweep io_timeout=16,17 --seeds 1", 0);
+    assert_has(&text, &["writes can still fail in storage-lost, because"]);
+}
+
+#[test]
 fn files_of_one_name_are_told_apart_and_none_runs_twice() {
     let folder = folder("sweep-same-names");
     for (name, file) in [("a", "array"), ("b", "host-dies")] {

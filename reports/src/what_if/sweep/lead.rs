@@ -2,6 +2,7 @@
 
 use super::{Axis, Badness, Choice, Point, Standing, Sweep};
 use lease_core::printable::shown;
+use text::list::listed;
 use text::number::{counted, grouped};
 
 impl Axis {
@@ -240,9 +241,13 @@ impl Sweep {
                 waits.join(" and ")
             ));
         }
-        if choice.points.iter().any(|point| point.io_errors.value > 0.0) {
+        let failing = choice.points.iter().enumerate().filter(|(_, point)| point.io_errors.value > 0.0);
+        let failing = failing.map(|(file, _)| self.name_of(file)).collect::<Vec<_>>();
+        if !failing.is_empty() {
+            let names = listed(&failing.iter().map(String::as_str).collect::<Vec<_>>());
+            let place = if self.files.len() > 1 { format!(" in {names}") } else { String::new() };
             sentences.push(format!(
-                "With {label}, writes can still fail, because I/O does not wait long enough for the storage."
+                "With {label}, writes can still fail{place}, because the storage is away for longer than I/O waits."
             ));
         }
         sentences
