@@ -39,8 +39,8 @@ use tune::statement::Statement;
     after_help = "io_timeout is how long sanlock waits for one I/O. tune tries each whole second up to 60. It lowers \
     an io_timeout only if a file shows how fast the storage is. With --product and --storage, it tests its advice in \
     a simulation of that cluster, and prints only that cluster's settings and steps. A failover needs several hosts, \
-    so simulations have three unless --hosts says otherwise.\n\nExit status: 0 there is a recommendation, or the \
-    comparison requested by --leases or --lvm; 1 no io_timeout can be recommended or none is safe, a failure was not \
+    so simulations have three unless --hosts says otherwise.\n\nExit status: 0 there is a recommendation, or a \
+    comparison of leases or of fencing; 1 no io_timeout can be recommended or none is safe, a failure was not \
     an outage, or no_path_retry can reset hosts; 2 misuse, or nothing in the files was understood; 3 the files \
     cannot show whether there were outages."
 )]
