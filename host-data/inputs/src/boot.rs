@@ -137,8 +137,8 @@ pub struct Boot {
     pub failing: Vec<Failing>,
     /// The renewals that failed for another cause than an outage.
     pub rejections: Vec<Rejection>,
-    /// When a join began to wait for a host id that was not given up.
-    pub waiting_joins: Vec<f64>,
+    /// When a join began to wait for a host id that was not given up, and for how many seconds.
+    pub waiting_joins: Vec<(f64, f64)>,
     /// The paths of the lockspaces that the host joined.
     pub paths: BTreeSet<String>,
     /// The io_timeout that the lines about a lockspace show, in seconds. See [`Boot::stated_io_timeout`].
@@ -279,7 +279,7 @@ impl Boot {
             Message::JoinFailed { tag, result } => {
                 self.events.push((at, Event::JoinFailed(self.lockspace_name(tag), result)));
             }
-            Message::JoinWaits => self.waiting_joins.push(at),
+            Message::JoinWaits { delay } => self.waiting_joins.push((at, delay)),
             Message::OtherInvalid { tag } => {
                 // There is a line for each host id.
                 let event = Event::OtherInvalid(self.lockspace_name(tag));

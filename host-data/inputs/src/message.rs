@@ -72,7 +72,10 @@ pub enum Message<'a> {
         result: i64,
     },
     /// A join waits, because the last owner of its host id has not given it up.
-    JoinWaits,
+    JoinWaits {
+        /// The seconds after which that owner is surely dead.
+        delay: f64,
+    },
     /// The record of another host id is no valid lease.
     OtherInvalid {
         /// The lockspace.
@@ -333,7 +336,9 @@ impl<'a> Message<'a> {
             "add_lockspace" if word == "fail" => {
                 Some(Message::JoinFailed { tag, result: number_after(after, "result ")? as i64 })
             }
-            "delta_acquire" if word == "delta_large_delay" => Some(Message::JoinWaits),
+            "delta_acquire" if word == "delta_large_delay" => {
+                Some(Message::JoinWaits { delay: number_after(after, " delay ")? })
+            }
             "check_other_lease" if word == "invalid" => Some(Message::OtherInvalid { tag }),
             _ => None,
         }

@@ -98,6 +98,16 @@ fn a_pass_that_relies_on_new_names_holds_only_for_3_8_5() {
 }
 
 #[test]
+fn a_host_with_a_longer_io_timeout_has_not_yet_outlived_its_watchdog() {
+    let folder = cases("import-watchdog", "hosts");
+    let log = read(&folder.join("node1.sanlock.log")).replace("80 delay 140", "160 delay 220");
+    let before_the_join = log.lines().filter(|line| !line.contains("done 1 2") && !line.contains("host 1 2"));
+    std::fs::write(folder.join("node1.sanlock.log"), before_the_join.collect::<Vec<_>>().join("\n") + "\n").unwrap();
+    run(&folder, "scenario import node1=node1.sanlock.log -o log.toml", 0);
+    assert!(!read(&folder.join("log.toml")).contains("use_watchdog = false"));
+}
+
+#[test]
 fn an_import_has_the_second_name_and_the_slow_join() {
     let folder = cases("import-names", "hosts");
     run(&folder, "scenario import node1=node1.sanlock.log -o log.toml", 0);

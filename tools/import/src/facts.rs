@@ -159,14 +159,14 @@ impl<'a> Facts<'a> {
     }
 
     /// Whether the host ran on for longer than its watchdog allows, after a daemon had ended with a host id. The next
-    /// daemon shows that by its wait for that id.
-    pub(crate) fn has_outlived_its_daemon(&self, io_timeout: u64) -> bool {
-        let watchdog = self.records.watchdog_timeout().unwrap_or(60);
-        let reset_after = (8 * io_timeout + u64::from(watchdog)) as f64;
+    /// daemon shows that by its wait for that id, which lasts until the watchdog must have fired.
+    pub(crate) fn has_outlived_its_daemon(&self) -> bool {
         self.boots().any(|(_, boot)| {
-            let restarts = boot.starts.iter().map(|start| start.at as f64).filter(|at| is_joined(boot, *at));
-            let mut crashes = restarts.filter(|at| boot.waiting_joins.iter().any(|join| join >= at));
-            crashes.any(|at| boot.lines.1 > at + reset_after)
+            let mut restarts = boot.starts.iter().map(|start| start.at as f64).filter(|at| is_joined(boot, *at));
+            restarts.any(|at| {
+                let wait = boot.waiting_joins.iter().find(|(join, _)| *join >= at);
+                wait.is_some_and(|(_, delay)| boot.lines.1 > at + delay)
+            })
         })
     }
 

@@ -87,8 +87,7 @@ pub(super) fn collect_hosts(
             generation: 0,
             io_timeout: io_timeout.unwrap_or(10),
             is_io_timeout_known: io_timeout.is_some(),
-            use_watchdog: facts.daemon_setting("use_watchdog") != Some(0)
-                && !facts.has_outlived_its_daemon(io_timeout.unwrap_or(10)),
+            use_watchdog: facts.daemon_setting("use_watchdog") != Some(0) && !facts.has_outlived_its_daemon(),
             watchdog: facts.records.watchdog_timeout(),
             kill_grace: facts.daemon_setting("kill_grace_seconds"),
             phase: None,
