@@ -101,8 +101,9 @@ fn no_file_is_written_unless_all_can_be() {
 #[test]
 #[ignore = "slow"]
 fn an_imported_cluster_is_green_with_its_remedy() {
-    for name in ["ovirt", "incus"] {
-        let (folder, files) = (folder(&format!("directory-of-{name}")), root().join("tests/data").join(name));
+    for name in ["ovirt", "incus", "claims/healthy-3.8.5"] {
+        let folder = folder(&format!("directory-of-{}", name.replace('/', "-")));
+        let files = root().join("tests/data").join(name);
         let written = leaselab_in(&folder, &["scenario", "import", files.to_str().unwrap(), "-o", "leases/"]);
         assert_has(&crate::support::stdout(&written), &["leaselab gate leases"]);
         follow_remedy(&folder, 4);

@@ -3,7 +3,8 @@
 //! Their times fit any io_timeout up to 29 s, so that a user can change the settings and leave these files alone.
 
 use crate::toml_string;
-use scenarios::{Product, Scenario};
+use model::lvm::LvmVerb;
+use scenarios::{Command, LvmOrder, Product, Scenario, VolumePlan};
 use tune::statement::product_of;
 
 /// The name of the file that describes the cluster.
@@ -96,7 +97,9 @@ pub fn failures(cluster: &Scenario) -> Vec<(&'static str, String)> {
 /// Returns the host that fails. It has something to lose, but if possible neither a storage nor the manager depends on it.
 fn victim(cluster: &Scenario) -> u8 {
     let rank = |host: &u8| {
-        let is_used = cluster.vms.iter().any(|vm| vm.on == *host) || !volumes_on(cluster, *host).is_empty();
+        let is_used = cluster.vms.iter().any(|vm| vm.on == *host)
+            || !volumes_on(cluster, *host).is_empty()
+            || !shared_only_on(cluster, *host).is_empty();
         let serves = (0..cluster.storages.len()).any(|storage| cluster.server(storage).is_some_and(|it| it.0 == *host));
         let runs_manager = cluster.hosted.is_some_and(|hosted| cluster.vms[usize::from(hosted.vm)].on == *host);
         (serves, !is_used, runs_manager)
@@ -107,10 +110,23 @@ fn victim(cluster: &Scenario) -> u8 {
 /// Returns the name of each volume that a host activates first, and whether another host stands by for it.
 fn volumes_on(cluster: &Scenario, host: u8) -> Vec<(String, bool)> {
     let own = cluster.lvm.volumes.iter().filter(|volume| volume.on == Some(host));
-    let name = |volume: &scenarios::VolumePlan| {
-        format!("{}/{}", cluster.lvm.groups[usize::from(volume.group)].name, volume.name)
+    own.map(|volume| (name_of(cluster, volume), volume.standby.iter().any(|it| *it != host))).collect()
+}
+
+/// Returns the name of each volume that the events activate in shared mode on this host, and on no other.
+fn shared_only_on(cluster: &Scenario, host: u8) -> Vec<String> {
+    let is_alone = |lock: u16| {
+        let sharing =
+            cluster.script.iter().filter(|it| it.command == Command::Lvm(LvmOrder::Run(LvmVerb::Share, lock)));
+        let mut hosts = sharing.map(|event| event.host).peekable();
+        hosts.peek().is_some() && hosts.all(|it| it == Some(host))
     };
-    own.map(|volume| (name(volume), volume.standby.iter().any(|it| *it != host))).collect()
+    let volumes = cluster.lvm.locked_volumes().filter(|(lock, volume)| volume.on.is_none() && is_alone(*lock));
+    volumes.map(|(_, volume)| name_of(cluster, volume)).collect()
+}
+
+fn name_of(cluster: &Scenario, volume: &VolumePlan) -> String {
+    format!("{}/{}", cluster.lvm.groups[usize::from(volume.group)].name, volume.name)
 }
 
 /// Returns the events by which a person brings the VMs and volumes of a lost host to the `others`. Empty: a manager or
@@ -122,18 +138,23 @@ fn takeover_by_hand(cluster: &Scenario, victim: u8, others: &[String], first: u6
     let orders = vms
         .chain(volumes.map(|(name, _)| format!("do = \"activate\"\nvolume = {}", toml_string(&name))))
         .collect::<Vec<_>>();
-    let events = |comment: &str, host: &String, at: u64| {
+    // No lease refuses a shared activation, so it must not come while the lost host can still write.
+    let shared = shared_only_on(cluster, victim).into_iter();
+    let shared = shared.map(|name| format!("do = \"activate-shared\"\nvolume = {}", toml_string(&name)));
+    let late_orders = orders.iter().cloned().chain(shared).collect::<Vec<_>>();
+    let events = |orders: &[String], comment: &str, host: &String, at: u64| {
         let event = |order: &String| format!("[[event]]\nat = \"{at}s\"\nhost = {host}\n{order}\n\n");
         format!("# A person or a script takes over. {comment}\n{}", orders.iter().map(event).collect::<String>())
     };
     match others {
-        _ if orders.is_empty() => String::new(),
+        _ if late_orders.is_empty() => String::new(),
         [] => String::new(),
-        [only] => events("The lease must be free by then.", only, first + LATE_START),
         // If the early attempt succeeds, a second one on the same host would never happen.
-        [early, late, ..] => {
-            events("So early, sanlock refuses that, or waits until the lease has expired.", early, first + SPREAD + 5)
-                + &events("This attempt succeeds unless the first one has.", late, first + LATE_START)
+        [early, late, ..] if !orders.is_empty() => {
+            let refused = "So early, sanlock refuses that, or waits until the lease has expired.";
+            events(&orders, refused, early, first + SPREAD + 5)
+                + &events(&late_orders, "This attempt succeeds unless the first one has.", late, first + LATE_START)
         }
+        [late, ..] => events(&late_orders, "The lease must be free by then.", late, first + LATE_START),
     }
 }
