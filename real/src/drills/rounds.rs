@@ -38,9 +38,9 @@ fn run(sanlock: &Sanlock, drill: &Drill) -> DrillReport {
             let checked = round(&mut bench).and_then(|()| check_for_leaks(&mut bench, &mut round));
             checked.err().into_iter().for_each(|stop| report.add(drill, stop, &bench, ""));
         }
-        // The drill without the trouble reports that.
-        (Err(_), Some(_)) => {}
-        (Err(stop), None) => report.add(drill, stop, &bench, ""),
+        // The drill without the trouble reports that, unless a lapse has ended it before.
+        (Err(_), Some(_)) if bench.lapses.is_empty() => {}
+        (Err(stop), _) => report.add(drill, stop, &bench, ""),
     }
     report
 }

@@ -29,8 +29,8 @@ pub(super) enum Demand {
     /// Any results that the invariants allow. Each step must end, no program may crash, and the step in which
     /// the trouble strikes is still refused if it must be.
     Answers,
-    /// Like `Answers`, before any trouble. A step with another result becomes a lapse, which the drill without the
-    /// trouble reports.
+    /// Like `Answers`, before any trouble. A step with another result becomes a lapse. The drill without the
+    /// trouble reports the first one, and ends there.
     Rehearsal,
 }
 

@@ -20,7 +20,7 @@ void *volatile kept;
 int accept(int socket, __SOCKADDR_ARG address, socklen_t *length) {
     if (is("memory")) kept = malloc(100);
     if (is("descriptor")) dup(socket);
-    if (is("select")) select(0, NULL, NULL, NULL, NULL);
+    if (is("select") || is("twice")) select(0, NULL, NULL, NULL, NULL);
     if (is("timed")) {
         /* No mistake: a wait on the monotonic clock, which must take as long as it asks for. */
         static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
@@ -52,13 +52,14 @@ int sigaction(int number, const struct sigaction *new, struct sigaction *old) {
     return is("signal") && number == SIGHUP ? 0 : NEXT(sigaction)(number, new, old);
 }
 
-/* A partial transfer counts as complete, or the first failed I/O makes all later ones fail. */
+/* A partial transfer counts as complete, or the first failed I/O makes all later ones fail, or each I/O on a lease fails. */
 int io_getevents(void *context, long least, long most, long (*events)[4], struct timespec *limit) {
     static int has_failed;
     int count = NEXT(io_getevents)(context, least, most, events, limit);
     if (count == 1) {
         long *result = &events[0][2], length = ((long *)events[0][1])[4];
         if (is("partial") && *result > 0) *result = length;
+        if (is("twice") && ((long *)events[0][1])[5] >= 1 << 20) *result = -EIO;
         has_failed |= *result < 0;
         if (is("sticky") && has_failed) *result = -EIO;
     }

@@ -32,6 +32,9 @@ fn each_kind_of_mistake_is_found_by_its_drill() {
         ("partial", "against-a-sharer/partial-io", Flaw::TwoOwners, "and B.1 holds it shared"),
         ("sticky", "renewals/failed-io", Flaw::LostLease, "sanlock has killed A.holder"),
         ("select", "usage", Flaw::Crash, "it has called select"),
+        // A wrong result, which can be accepted, ends the drill without a trouble before the crash.
+        ("twice", "leases", Flaw::WrongResult, "direct init -r"),
+        ("twice", "leases/short", Flaw::Crash, "it has called select"),
     ] {
         assert_eq!(findings(here, "none", drill), []);
         let found = findings(here, mistake, drill);
