@@ -65,6 +65,16 @@ pub(crate) fn is_folder(path: &Path) -> bool {
     !is_standard_output(path) && path.is_dir()
 }
 
+/// Returns how the names of a scenario's files begin. A name such as `../east/outage` must not become a path, and gets
+/// a checksum, so that its files replace no others.
+pub(crate) fn file_stem(scenario: &str) -> String {
+    if !scenario.contains('/') {
+        return scenario.to_owned();
+    }
+    let parts = scenario.split('/').filter(|part| !matches!(*part, "" | "." | ".."));
+    format!("{}-{:08x}", parts.collect::<Vec<_>>().join("-"), crc32c::crc32c(scenario.as_bytes()))
+}
+
 /// Creates a folder if this path asks for a new folder: nothing exists there yet, and it ends in `/` or has no
 /// extension.
 pub(crate) fn make_folder(path: &Path) -> Result<(), Misuse> {

@@ -1,7 +1,7 @@
 //! Writes the trace and the HTML report of a run, as `--trace` and `--report` request.
 
 use crate::arguments::Force;
-use crate::files::destination::{Content, Destination, is_folder, make_folder};
+use crate::files::destination::{Content, Destination, file_stem, is_folder, make_folder};
 use crate::files::pages::{About, checks_page, page_of};
 use crate::terminal::interrupt;
 use crate::terminal::screen::Screen;
@@ -160,7 +160,7 @@ pub(crate) fn write_run_files(
     screen: &mut Screen,
 ) -> Result<(), Misuse> {
     let (again, about) = (about.again, About { doubt: reports::outcome::doubt(judged), ..about });
-    let name = format!("{}-{}", run.head().scenario.name, run.head().seed);
+    let name = format!("{}-{}", file_stem(&run.head().scenario.name), run.head().seed);
     match run_files.traces.write(&format!("{name}.trace"), |file| run.write(&mut interrupt::Writer::new(file))) {
         Ok(file) => judged.trace = file,
         Err(error) => screen.report_write_error(&error),

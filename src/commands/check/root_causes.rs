@@ -5,7 +5,7 @@
 use super::Arguments;
 use crate::arguments::Force;
 use crate::arguments::{check_root_causes_arguments, number, root_causes_command};
-use crate::files::destination::{Content, Destination};
+use crate::files::destination::{Content, Destination, file_stem};
 use crate::terminal::interrupt;
 use crate::terminal::progress::Progress;
 use crate::terminal::screen::Screen;
@@ -126,7 +126,7 @@ fn write_traces(analysis: &Analysis, folder: &Path, force: Force) -> Result<(), 
         let Ok(trace) = &cause.walked else { continue };
         let mut trace = trace.clone();
         refresh_story(&mut trace);
-        let file = folder.join(format!("{}-{}.trace", analysis.world, index + 1));
+        let file = folder.join(format!("{}-{}.trace", file_stem(&analysis.world), index + 1));
         Destination::new(&file, Content::Trace, force)?.write_text(&trace.to_string())?;
     }
     Ok(())

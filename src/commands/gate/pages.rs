@@ -3,7 +3,7 @@
 use super::review::finding::{Finding, index_section};
 use crate::arguments::Force;
 use crate::arguments::command_line::command_line;
-use crate::files::destination::{Content, Destination};
+use crate::files::destination::{Content, Destination, file_stem};
 use crate::files::pages::{About, checks_page, page_of};
 use crate::terminal::interrupt;
 use crate::terminal::interrupt::may_go_on;
@@ -45,7 +45,7 @@ pub(super) fn write(
             worst = checked.account(&may_go_on);
         }
         // A scenario and its traces have the same name, and a trace can state any.
-        let name = format!("{}-{}-{}", checked.scenario.name.replace('/', "_"), checked.profile, run.head().seed);
+        let name = format!("{}-{}-{}", file_stem(&checked.scenario.name), checked.profile, run.head().seed);
         let suffix = if names.insert(name.clone()) { String::new() } else { format!("-{}", rank + 1) };
         let page = folder.join(format!("{name}{suffix}.html"));
         let text = page_of(&*run, &About { tries_remedies: rank < WITH_REMEDIES, ..About::new(&checked.again()) })?;

@@ -5,7 +5,7 @@
 use super::Arguments;
 use crate::arguments::Force;
 use crate::arguments::{check_root_causes_arguments, root_causes_command};
-use crate::files::destination::{Content, Destination};
+use crate::files::destination::{Content, Destination, file_stem};
 use crate::terminal::interrupt;
 use crate::terminal::screen::Screen;
 use harness::internal::describe::run::refresh_story;
@@ -88,7 +88,7 @@ pub(super) fn run(
 fn write_traces(analysis: &SeedAnalysis, folder: &Path, force: Force) -> Result<(), Misuse> {
     for cause in &analysis.causes {
         let name = if cause.closed_by.is_empty() { "open".to_owned() } else { cause.closed_by.join("-") };
-        let file = folder.join(format!("{}-{name}.trace", analysis.story));
+        let file = folder.join(format!("{}-{name}.trace", file_stem(&analysis.story)));
         Destination::new(&file, Content::Trace, force)?.write_text(&cause.trace.to_string())?;
     }
     Ok(())

@@ -92,6 +92,26 @@ fn equal_names_get_their_directories() {
 
 #[test]
 #[ignore = "slow"]
+fn files_of_equal_names_keep_their_traces_and_reports() {
+    let folder = files("kept").join("below");
+    std::fs::create_dir_all(folder.join("sub")).unwrap();
+    let example = read(&crate::support::root().join("examples/three-faults.toml"));
+    let names = ["my.toml", "../my.toml", "sub/my.toml"];
+    for name in names {
+        std::fs::write(folder.join(name), example.split("[expect]").next().unwrap()).unwrap();
+    }
+    for (command, kept) in [("simulate --seed 28", "runs"), ("check", "searches")] {
+        run(&folder, &format!("{command} {} --trace {kept} --report {kept}", names.join(" ")), 1);
+        let count = |extension: &str| {
+            let files = folder.join(kept).read_dir().unwrap().map(|it| it.unwrap().file_name().into_string().unwrap());
+            files.filter(|name| name.contains("my-") && !name.starts_with('.') && name.ends_with(extension)).count()
+        };
+        assert_eq!((count(".trace"), count(".html")), (3, 3), "{command}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_plain_file_does_not_join_two_clusters() {
     let folder = files("apart");
     for name in ["one", "two"] {
