@@ -77,9 +77,11 @@ struct Unmet {
     advice: Option<String>,
 }
 
-/// What the search has found. Each index is one of `files`.
+/// What the search has found. Each index is one of `files`, except that a rival can be one of the `untested` after them.
 struct Found<'a> {
     files: &'a [&'a File<'a>],
+    /// A change need not pass these, but must be safe for them.
+    untested: &'a [&'a File<'a>],
     change: Change,
     /// What holds for all its settings together, in sentences.
     conditions: Vec<String>,
@@ -131,7 +133,8 @@ pub fn remedy(all: &[File<'_>], gate: &RedGate<'_>) -> Option<ClusterRemedy> {
     let files = &indices.iter().map(|index| &all[*index]).collect::<Vec<_>>();
     files.iter().find_map(|file| file.probe())?;
     let mut runs = Runs::new(gate.given.clone(), None, gate.runner);
-    files.iter().try_for_each(|file| runs.add(file.scenario, file.profile, file.probe()))?;
+    let untested = &all.iter().filter(|file| matches!(file.outcome, Outcome::Untested)).collect::<Vec<_>>();
+    files.iter().chain(untested).try_for_each(|file| runs.add(file.scenario, file.profile, file.probe()))?;
     let mut judge = |experiment: &Experiment<'_>, stage, _| {
         let seeds = (gate.seeds)(experiment);
         let count = seeds.end - seeds.start;
@@ -143,21 +146,22 @@ pub fn remedy(all: &[File<'_>], gate: &RedGate<'_>) -> Option<ClusterRemedy> {
         few.failure.is_some().then_some((few, FEW_SEEDS))
     };
     let mut search = Search::new(runs, &mut judge, None);
+    let give_up = |search: &mut Search<'_>, file| search.give_up(file, (gate.seeds)(search.runs.original(file)));
+    (files.len()..all.len()).for_each(|file| give_up(&mut search, file));
     let actions = (SEARCH_RUNS * files.iter().map(|file| file.actions).max()?).max(SEARCH_ACTIONS_MIN);
     let passed = loop {
         match search.run(actions, DETOURS_MAX) {
             Ok(passed) => break passed,
             Err(_) if !(gate.runner.may_go_on)() => return None,
-            Err(file) => search.given_up.push(file),
+            Err(file) => give_up(&mut search, file),
         }
     };
-    let mut found = Found::of(files, passed, &mut search, gate)?;
+    let mut found = Found::of(files, untested, passed, &mut search, gate)?;
     found.explain(&search, &|file| (gate.failed_run)(indices[file]), gate.runner.may_go_on);
     let passing = (0..files.len()).filter(|file| found.unmet.iter().all(|unmet| unmet.file != *file));
     let command =
         (gate.command)(&passing.map(|file| indices[file]).collect::<Vec<_>>(), &search.runs.settings(&found.change));
-    let untested = all.iter().filter(|file| matches!(file.outcome, Outcome::Untested)).collect::<Vec<_>>();
-    (gate.runner.may_go_on)().then(|| found.in_words(&gate.given, command, &untested))
+    (gate.runner.may_go_on)().then(|| found.in_words(&gate.given, command))
 }
 
 impl File<'_> {
@@ -169,12 +173,13 @@ impl File<'_> {
 impl<'a> Found<'a> {
     fn of(
         files: &'a [&'a File<'a>],
+        untested: &'a [&'a File<'a>],
         Passed { change, runs }: Passed,
         search: &mut Search<'_>,
         gate: &RedGate<'_>,
     ) -> Option<Found<'a>> {
         let mut unmet = Vec::new();
-        for file in search.given_up.clone() {
+        for file in search.given_up.clone().into_iter().filter(|file| *file < files.len()) {
             if let Err(failure) = search.judge_alone(&change, file) {
                 unmet.push(Unmet::of(failure, &change, search, gate));
             }
@@ -190,7 +195,8 @@ impl<'a> Found<'a> {
             // Other runs alone move the longest downtime a little.
             (after > before + 5).then_some((file, before, after))
         };
-        let price = runs.iter().enumerate().filter_map(growth).max_by_key(|(_, before, after)| after - before);
+        let price =
+            runs[..files.len()].iter().enumerate().filter_map(growth).max_by_key(|(_, before, after)| after - before);
         let is_cured = |file: &usize| {
             runs[*file].is_some()
                 && search.runs.experiment(&change, *file).is_some_and(|it| it.lacks_expected(gate.runner))
@@ -217,7 +223,19 @@ impl<'a> Found<'a> {
                 causes.extend(cause(&cure, file, probe, &mut search.runs).map(|text| (file, text)));
             }
         }
-        Some(Found { files, change, conditions, causes, unmet, tried, price, calculated_price, cured, is_rare })
+        Some(Found {
+            files,
+            untested,
+            change,
+            conditions,
+            causes,
+            unmet,
+            tried,
+            price,
+            calculated_price,
+            cured,
+            is_rare,
+        })
     }
 
     /// Looks for the known bug or the other cause behind the failures that no setting explains.

@@ -17,9 +17,10 @@ use model::history::{Property, Symptom};
 use scenarios::acceptance::{counts_lesser, is_lesser};
 use scenarios::{Experiment, Judgement};
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 /// How much of the gate a change gets.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Stage {
     FewSeeds,
     WholeGate,
@@ -94,6 +95,13 @@ impl<'a> Search<'a> {
     pub(crate) fn new(runs: Runs<'a>, gate: Gate<'a>, subject: Option<Property>) -> Search<'a> {
         let (notes, (given_up, partial, queue, visited)) = (vec![Notes::default(); runs.files()], Default::default());
         Search { runs, gate, subject, given_up, notes, partial, queue, visited }
+    }
+
+    /// `seeds` are those of the file's gate.
+    pub(crate) fn give_up(&mut self, file: usize, seeds: Range<u64>) {
+        assert!(!self.given_up.contains(&file), "a file that was given up accepts today's settings");
+        self.given_up.push(file);
+        self.runs.set_seeds(file, seeds);
     }
 
     /// Searches until it has spent so many `actions`, or has gone on from so many `detours` that have left as many files
@@ -275,7 +283,7 @@ impl<'a> Search<'a> {
 
     fn failed_probes(&mut self, change: &Change) -> impl Iterator<Item = Failure> {
         (0..self.runs.files()).filter_map(|file| match self.given_up.contains(&file) {
-            true => self.runs.stays_safe(change, file, false).err(),
+            true => self.runs.stays_safe(change, file, None).err(),
             false => self.runs.first_failure(change, file),
         })
     }
@@ -320,7 +328,7 @@ impl<'a> Search<'a> {
             all[file] = self.runs.judge(change, file, stage, &mut *self.gate)?;
         }
         for file in &self.given_up {
-            self.runs.stays_safe(change, *file, stage == Stage::FewSeeds)?;
+            self.runs.stays_safe(change, *file, Some(stage))?;
         }
         Ok(all)
     }

@@ -153,12 +153,20 @@ fn ovirt_with(test: &str, files: &[(&str, &str)]) -> PathBuf {
 #[ignore = "slow"]
 fn no_remedy_adds_a_hazard_to_a_file_that_fails_anyway() {
     let long = "event = [{ at = '180s..240s', do = 'cut', lasts = '220s' }]\nexpect.never = ['kill', 'reset']";
-    let upgraded = "run.profile = 'sanlock_5_1'\nevent = [{ at = '200s', host = 'node1', do = 'power-loss' }]\n\
-                    expect.max_downtime = '10s'";
-    let folder = ovirt_with("hazard", &[("long", long), ("upgraded", upgraded)]);
-    let (text, remedies) = red(&folder, "own --quick --seeds 4");
-    assert_eq!(remedies[0]["set"], Value::Null, "{text}");
-    assert_has(&text, &["long conflicts with upgraded", "unsafe for upgraded: a host that joins can take the lease"]);
+    let lost = "run.profile = 'sanlock_5_1'\nevent = [{ at = '200s', host = 'node1', do = 'power-loss' }";
+    // One breaks its limit. The other has an event that never happens.
+    for (test, rest) in [
+        ("hazard", "]\nexpect.max_downtime = '10s'"),
+        ("untested", ", { at = '250s', host = 'node1', do = 'kill-daemon' }]"),
+    ] {
+        let folder = ovirt_with(test, &[("long", long), ("upgraded", &format!("{lost}{rest}"))]);
+        let (text, remedies) = red(&folder, "own --quick --seeds 4");
+        assert_eq!(remedies[0]["set"], Value::Null, "{text}");
+        assert_has(
+            &text,
+            &["long conflicts with upgraded", "unsafe for upgraded: a host that joins can take the lease"],
+        );
+    }
 }
 
 #[test]
@@ -180,4 +188,38 @@ fn no_remedy_trades_downtime_for_a_split_brain() {
         assert!(!remedies[0]["set"].to_string().contains("our_host_name"), "{text}");
         assert_has(&text, &["conflicts with restart"]);
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_split_brain_in_any_seed_of_the_gate_forbids_a_remedy() {
+    let power = "event = [{ at = '201s', do = 'power-loss', lasts = '30s' }]\nexpect.max_downtime = '150s'";
+    // With our_host_name, the first split brain has the seed 18.
+    let restart = "event = [{ at = '100s', host = 'node1', do = 'kill-daemon', lasts = '1s' }, \
+                   { at = '215s..330s', host = 'node2', do = 'start-vm', vm = 'vm1' }]\nexpect.never = ['reset']";
+    let folder = ovirt_with("late-seed", &[("power", power), ("restart", restart)]);
+    edit(&folder.join("own/cluster.toml"), "our_host_name = true", "our_host_name = false");
+    let (text, remedies) = red(&folder, "own --quick --seeds 20");
+    assert!(!remedies[0]["set"].to_string().contains("our_host_name"), "{text}");
+    assert_has(&text, &["conflicts with restart"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_split_brain_behind_a_lesser_violation_is_not_blamed_on_counting_them() {
+    let folder = crate::support::folder("cluster-counting");
+    let cluster = "run = { profile = 'sanlock_3_8_5', duration = '250s', heal = false }\ncluster.hosts = 2\n\
+                   workload = { processes = 1, hold = '0s..3s', idle = '0s..1s', retry = '100ms..2s' }\n";
+    let late_write = |earliest: u32| {
+        format!(
+            "include = 'cluster.toml'\nevent = [{{ after = 'grant', of = 'A', nth = 2, host = 'A', do = 'io', \
+             io = 'write', area = 'leader', effect = '{earliest}s..60s', answer = '60s..65s' }}]\n"
+        )
+    };
+    let stale = late_write(21) + "faults.stale-read = { one_in = 2500 }\nexpect.beyond = true\n";
+    for (name, text) in [("cluster.toml", cluster), ("a.toml", &stale), ("b.toml", &late_write(20))] {
+        std::fs::write(folder.join(name), text).unwrap();
+    }
+    let (text, remedies) = red(&folder, "a.toml b.toml --quick --seeds 30");
+    assert_eq!(remedies[0]["set"], "lesser_violations=count", "{text}");
 }

@@ -50,6 +50,10 @@ impl Item {
         }
     }
 
+    pub(crate) fn counts_lesser(&self) -> bool {
+        self.key == Key::LesserViolations
+    }
+
     /// For a cause that is calculated from the run. It needs no other seeds if the run's harm has this `sign` of it.
     pub(super) fn shown_by(self, sign: Sign) -> Item {
         Item { sign: Some(sign), ..self }

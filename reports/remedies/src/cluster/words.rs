@@ -1,6 +1,6 @@
 //! Words the remedy for a cluster. The terminal, JUnit, JSON and the report share these texts.
 
-use super::{File, Found, Unmet};
+use super::{Found, Unmet};
 use lease_core::printable::shown;
 use reports::scope::{ClusterRemedy, UnmetScenario};
 use reports::tested::with_files;
@@ -10,10 +10,10 @@ use std::collections::BTreeSet;
 use tune::words::listed;
 
 impl Found<'_> {
-    /// `command` confirms the change, with the `given` settings. The `untested` files had no part in the search.
-    pub(super) fn in_words(&self, given: &Settings, command: String, untested: &[&File<'_>]) -> ClusterRemedy {
+    /// `command` confirms the change, with the `given` settings.
+    pub(super) fn in_words(&self, given: &Settings, command: String) -> ClusterRemedy {
         let has_change = !self.change.0.is_empty();
-        let mut lines = self.outcome(!untested.is_empty());
+        let mut lines = self.outcome();
         if has_change {
             lines.extend(self.settings());
             lines.extend(self.price());
@@ -21,7 +21,7 @@ impl Found<'_> {
         }
         lines.extend(self.what_is_left());
         if has_change {
-            let untested = untested.iter().map(|file| shown(&file.scenario.name).to_string()).collect::<Vec<_>>();
+            let untested = self.untested.iter().map(|file| shown(&file.scenario.name).to_string()).collect::<Vec<_>>();
             lines.extend(untested.first().map(|_| format!("They were not tested against {}.", listed(&untested))));
             let kept = Settings(
                 given.0.iter().filter(|(key, _)| self.change.settings().value(key).is_none()).cloned().collect(),
@@ -43,7 +43,7 @@ impl Found<'_> {
     }
 
     fn name(&self, file: usize) -> String {
-        self.files[file].scenario.name.clone()
+        self.files.get(file).unwrap_or_else(|| &self.untested[file - self.files.len()]).scenario.name.clone()
     }
 
     /// A file can have several profiles.
@@ -70,11 +70,11 @@ impl Found<'_> {
     }
 
     /// Says whether the settings pass all files, and leads to their list.
-    fn outcome(&self, has_untested: bool) -> Vec<String> {
+    fn outcome(&self) -> Vec<String> {
         let (all, unmet) = (self.names(0..self.files.len()).len(), self.names(self.unmet.iter().map(|it| it.file)));
         let these = if self.change.0.len() == 1 { "This setting passes" } else { "These settings pass" };
         let whole = match all {
-            _ if has_untested => self.list(0..self.files.len()),
+            _ if !self.untested.is_empty() => self.list(0..self.files.len()),
             1 => "the gate".to_owned(),
             2 => "both scenarios".to_owned(),
             _ => format!("all {all} scenarios"),

@@ -11,6 +11,7 @@ use scenarios::{
     Verdict,
 };
 use std::collections::BTreeMap;
+use std::ops::Range;
 use tune::hazard::{against, hazards};
 
 /// The seeds whose kills and resets are counted. Whether an outage kills depends on the renewal phase.
@@ -73,6 +74,8 @@ struct File<'a> {
     actions: u64,
     /// Those of [`KILL_SEEDS`] runs without a change, once they are counted.
     kills: Option<usize>,
+    /// Those of its gate, once it is given up.
+    seeds: Range<u64>,
 }
 
 pub(crate) struct Runs<'a> {
@@ -84,6 +87,8 @@ pub(crate) struct Runs<'a> {
     runner: Runner<'a>,
     /// By the settings, the file and the index of the probe.
     known: BTreeMap<(String, usize, usize), Result<(), Failure>>,
+    /// Whether the runs of a stage have a split brain, by the settings and the file.
+    split_brains: BTreeMap<(String, usize, Stage), bool>,
     actions_left: u64,
     /// Ends the search after an interrupt, if the runner cannot.
     effort: Option<Effort<'a>>,
@@ -95,13 +100,30 @@ impl<'a> Runs<'a> {
         recorded: Option<(&'a Trace, &'a Account, &'a RunReport)>,
         runner: Runner<'a>,
     ) -> Runs<'a> {
-        Runs { files: Vec::new(), given, recorded, runner, known: BTreeMap::new(), actions_left: 0, effort: None }
+        Runs {
+            files: Vec::new(),
+            given,
+            recorded,
+            runner,
+            known: BTreeMap::new(),
+            split_brains: BTreeMap::new(),
+            actions_left: 0,
+            effort: None,
+        }
     }
 
     /// Adds a file, with its failed run if it has one. `None`: it cannot have the given settings.
     pub(crate) fn add(&mut self, scenario: &'a Scenario, profile: ProfileName, failed: Option<Probe>) -> Option<()> {
         let original = Experiment::with(scenario, profile, &self.given).ok()?;
-        self.files.push(File { scenario, profile, original, probes: Vec::from_iter(failed), actions: 0, kills: None });
+        self.files.push(File {
+            scenario,
+            profile,
+            original,
+            probes: Vec::from_iter(failed),
+            actions: 0,
+            kills: None,
+            seeds: 0..0,
+        });
         Some(())
     }
 
@@ -167,32 +189,49 @@ impl<'a> Runs<'a> {
         Failure { danger, ..Failure::without_run(file, String::new()) }
     }
 
+    /// Notes the seeds that the gate gives a file, for [`Runs::stays_safe`].
+    pub(super) fn set_seeds(&mut self, file: usize, seeds: Range<u64>) {
+        self.files[file].seeds = seeds;
+    }
+
     /// Fails if a change gives a file a hazard, or its first split brain. A limit may end a run before its split brain, so
-    /// `samples` adds runs that go on past any harm.
-    pub(super) fn stays_safe(&mut self, change: &Change, file: usize, samples: bool) -> Result<(), Failure> {
-        if change.0.is_empty() {
+    /// a `stage` adds runs that go on past any harm.
+    pub(super) fn stays_safe(&mut self, change: &Change, file: usize, stage: Option<Stage>) -> Result<(), Failure> {
+        // Counting lesser violations changes no host, but lets a run reach a split brain that it has always had.
+        let today = Change(change.0.iter().filter(|item| item.counts_lesser()).cloned().collect());
+        if change.0.len() == today.0.len() {
             return Ok(());
         }
         if let Some(hazard) = self.unusable(change, file).danger {
             return Err(Failure::of_danger(file, hazard));
         }
-        if self.has_split_brain(change, file, samples) && !self.has_split_brain(&Change::default(), file, true) {
+        let mut has_one = |change: &Change, stage| self.has_split_brain(change, file, stage);
+        if has_one(change, stage) && !has_one(&today, Some(Stage::FewSeeds)) && !has_one(&today, Some(Stage::WholeGate))
+        {
             return Err(Failure::of_danger(file, "it then has a split brain"));
         }
         Ok(())
     }
 
-    fn has_split_brain(&mut self, change: &Change, file: usize, samples: bool) -> bool {
+    fn has_split_brain(&mut self, change: &Change, file: usize, stage: Option<Stage>) -> bool {
         let probes = self.files[file].probes.clone();
         if probes.into_iter().any(|probe| self.repeat(change, file, probe).is_err_and(|it| it.is_split_brain())) {
             return true;
         }
-        let Some(experiment) = self.experiment(change, file).filter(|_| samples) else { return false };
+        let Some(stage) = stage else { return false };
+        let key = (change.settings().to_string(), file, stage);
+        if let Some(known) = self.split_brains.get(&key) {
+            return *known;
+        }
+        let Some(experiment) = self.experiment(change, file) else { return false };
         let shows_one = |report: &RunReport| {
             let last = report.outcome.verdict.property().and_then(Property::from_id);
             report.outcome.passed.iter().chain(&last).any(|property| property.rule().is_split_brain)
         };
-        self.count_past_harm(&experiment, |report| usize::from(shows_one(report))) > 0
+        let seeds = if stage == Stage::WholeGate { self.files[file].seeds.clone() } else { 0..KILL_SEEDS };
+        let has_one = self.count_past_harm(&experiment, seeds, |report| usize::from(shows_one(report))) > 0;
+        self.split_brains.insert(key, has_one);
+        has_one
     }
 
     pub(super) fn hazards(&self, change: &Change, file: usize) -> usize {
@@ -364,13 +403,18 @@ impl<'a> Runs<'a> {
     }
 
     fn count_kills(&self, experiment: &Experiment<'_>) -> usize {
-        self.count_past_harm(experiment, |report| report.harm.kills.len() + report.harm.resets.len())
+        self.count_past_harm(experiment, 0..KILL_SEEDS, |report| report.harm.kills.len() + report.harm.resets.len())
     }
 
-    /// Adds up what `count` finds in [`KILL_SEEDS`] runs that continue past any harm.
-    fn count_past_harm(&self, experiment: &Experiment<'_>, count: impl Fn(&RunReport) -> usize + Sync) -> usize {
+    /// Adds up what `count` finds in runs that continue past any harm.
+    fn count_past_harm(
+        &self,
+        experiment: &Experiment<'_>,
+        seeds: Range<u64>,
+        count: impl Fn(&RunReport) -> usize + Sync,
+    ) -> usize {
         let may_go_on = self.runner.may_go_on;
-        let counts = experiment.sample(RunKind::Plain, 0..KILL_SEEDS, self.runner, |mut case| {
+        let counts = experiment.sample(RunKind::Plain, seeds, self.runner, |mut case| {
             case.wanted = Some(Property::Exclusion);
             Some(count(&RunRequest::of(&case).go_on(|_| may_go_on()).run()))
         });
