@@ -200,15 +200,29 @@ impl<'a> Experiment<'a> {
         if !is_of_user(scenario) {
             return judgement;
         }
-        if judgement.ruling().is_green() && moments::must_try_all(scenario) {
-            let least = if scenario.external.is_some() { 0 } else { MOMENTS_MIN };
-            let end = seeds.end.max(seeds.start.saturating_add(least));
-            judgement.add(self.runs(RunKind::Moved, seeds.start..end, runner, true));
+        if judgement.ruling().is_green()
+            && let Some(moved) = self.moved_seeds(&seeds)
+        {
+            judgement.add(self.runs(RunKind::Moved, moved, runner, true));
         }
         if judgement.ruling().is_green() {
             judgement.add(self.runs(RunKind::Hard, hard_cases::beside(scenario, &seeds), runner, true));
         }
         judgement
+    }
+
+    /// Returns the plain and the moved runs that [`Experiment::judge`] makes for a user's file.
+    #[doc(hidden)]
+    pub fn usual_runs(&self, seeds: Range<u64>) -> Vec<(RunKind, Range<u64>)> {
+        let pinned = self.scenario.pinned.iter().filter(|seed| !seeds.contains(seed));
+        let plain = pinned.map(|seed| *seed..seed.saturating_add(1)).chain([seeds.clone()]);
+        plain.map(|it| (RunKind::Plain, it)).chain(self.moved_seeds(&seeds).map(|it| (RunKind::Moved, it))).collect()
+    }
+
+    /// `None`: the file has no fault to move.
+    fn moved_seeds(&self, seeds: &Range<u64>) -> Option<Range<u64>> {
+        let least = if self.scenario.external.is_some() { 0 } else { MOMENTS_MIN };
+        moments::must_try_all(&self.scenario).then(|| seeds.start..seeds.end.max(seeds.start.saturating_add(least)))
     }
 
     /// Looks for a split brain that the file does not accept, and goes past all other violations. With `only`, looks for

@@ -192,14 +192,14 @@ fn no_remedy_trades_downtime_for_a_split_brain() {
 
 #[test]
 #[ignore = "slow"]
-fn a_split_brain_in_any_seed_of_the_gate_forbids_a_remedy() {
+fn a_split_brain_in_any_run_of_the_gate_forbids_a_remedy() {
     let power = "event = [{ at = '201s', do = 'power-loss', lasts = '30s' }]\nexpect.max_downtime = '150s'";
-    // With our_host_name, the first split brain has the seed 18.
+    // With our_host_name, no plain run before the seed 18 has a split brain, but the moved run 6 has.
     let restart = "event = [{ at = '100s', host = 'node1', do = 'kill-daemon', lasts = '1s' }, \
                    { at = '215s..330s', host = 'node2', do = 'start-vm', vm = 'vm1' }]\nexpect.never = ['reset']";
     let folder = ovirt_with("late-seed", &[("power", power), ("restart", restart)]);
     edit(&folder.join("own/cluster.toml"), "our_host_name = true", "our_host_name = false");
-    let (text, remedies) = red(&folder, "own --quick --seeds 20");
+    let (text, remedies) = red(&folder, "own --quick --seeds 4");
     assert!(!remedies[0]["set"].to_string().contains("our_host_name"), "{text}");
     assert_has(&text, &["conflicts with restart"]);
 }

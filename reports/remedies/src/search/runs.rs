@@ -14,8 +14,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use tune::hazard::{against, hazards};
 
-/// The seeds whose kills and resets are counted. Whether an outage kills depends on the renewal phase.
-const KILL_SEEDS: u64 = 8;
+/// The runs whose kills and resets are counted. Whether an outage kills depends on the renewal phase.
+const FEW_RUNS: (RunKind, Range<u64>) = (RunKind::Plain, 0..8);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Probe {
@@ -72,7 +72,7 @@ struct File<'a> {
     probes: Vec<Probe>,
     /// About those of one run.
     actions: u64,
-    /// Those of [`KILL_SEEDS`] runs without a change, once they are counted.
+    /// Those of the [`FEW_RUNS`] without a change, once they are counted.
     kills: Option<usize>,
     /// Those of its gate, once it is given up.
     seeds: Range<u64>,
@@ -228,8 +228,13 @@ impl<'a> Runs<'a> {
             let last = report.outcome.verdict.property().and_then(Property::from_id);
             report.outcome.passed.iter().chain(&last).any(|property| property.rule().is_split_brain)
         };
-        let seeds = if stage == Stage::WholeGate { self.files[file].seeds.clone() } else { 0..KILL_SEEDS };
-        let has_one = self.count_past_harm(&experiment, seeds, |report| usize::from(shows_one(report))) > 0;
+        // Hard cases are left out: a release has a split brain in some of them with any settings.
+        let runs = match stage {
+            Stage::FewSeeds => vec![FEW_RUNS],
+            Stage::WholeGate => experiment.usual_runs(self.files[file].seeds.clone()),
+        };
+        let has_one =
+            runs.into_iter().any(|runs| self.count_past_harm(&experiment, runs, |it| usize::from(shows_one(it))) > 0);
         self.split_brains.insert(key, has_one);
         has_one
     }
@@ -403,18 +408,18 @@ impl<'a> Runs<'a> {
     }
 
     fn count_kills(&self, experiment: &Experiment<'_>) -> usize {
-        self.count_past_harm(experiment, 0..KILL_SEEDS, |report| report.harm.kills.len() + report.harm.resets.len())
+        self.count_past_harm(experiment, FEW_RUNS, |report| report.harm.kills.len() + report.harm.resets.len())
     }
 
     /// Adds up what `count` finds in runs that continue past any harm.
     fn count_past_harm(
         &self,
         experiment: &Experiment<'_>,
-        seeds: Range<u64>,
+        (kind, seeds): (RunKind, Range<u64>),
         count: impl Fn(&RunReport) -> usize + Sync,
     ) -> usize {
         let may_go_on = self.runner.may_go_on;
-        let counts = experiment.sample(RunKind::Plain, seeds, self.runner, |mut case| {
+        let counts = experiment.sample(kind, seeds, self.runner, |mut case| {
             case.wanted = Some(Property::Exclusion);
             Some(count(&RunRequest::of(&case).go_on(|_| may_go_on()).run()))
         });
