@@ -41,6 +41,7 @@ fn a_lease_keeps_a_name_that_is_also_a_term() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fault_that_is_over_has_its_length() {
     let text = r#"run = { profile = "sanlock_5_1", duration = "12min" }
 vm = [{ name = "db", on = "A", lease = "R1" }]

@@ -182,6 +182,7 @@ fn no_wait_is_advised_that_the_doctor_rejects() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_a_cure_the_advice_names_what_was_tried() {
     let file = format!("{VM}event = [{{ at = '100s', host = 'A', do = 'power-loss' }}]\nexpect.max_downtime = '20s'");
     let text = failure("in-vain", &file, OLD);

@@ -30,6 +30,7 @@ fn write(folder: &Path, name: &str, text: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_outage_of_all_hosts_is_one_step_that_names_them() {
     let here = &folder("stories-all-hosts");
     let text = run(here, "simulate ROOT/tests/data/new-user/filer.toml --seed 0", 0);

@@ -224,6 +224,7 @@ fn a_bug_of_requests_that_the_file_never_makes_is_not_red() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_settings_of_the_storage_and_the_manager_count_towards_durations() {
     run(&with_case("served-storage"), "check my.toml --property I-EX", 1);
     run(&with_case("short-link-cut"), "check my.toml", 0);

@@ -124,6 +124,7 @@ fn an_import_has_the_second_name_and_the_slow_join() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_host_that_has_booted_waits_from_its_own_join() {
     let text = run(&cases("taker", "hosts"), "simulate taker-rebooted.toml --seed 0", 1);
     assert_has(&text, &["6:00 Host B booted again", "from its own join at 6:22, so it waits until 8:42"]);

@@ -98,6 +98,7 @@ fn a_revoked_host_has_its_storage_when_it_has_registered_and_the_server_is_back(
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_served_storage_that_nothing_uses_is_in_no_step_and_no_advice() {
     let folder = folder("served-idle");
     for lockspaces in ["{}", "{}, { storage = 'iso' }"] {

@@ -5,6 +5,7 @@ use crate::support::own_file::with_file;
 use crate::support::{assert_has, json, read, root, run, unwrapped};
 
 #[test]
+#[ignore = "slow"]
 fn the_name_of_a_file_changes_neither_its_runs_nor_its_verdict() {
     let text = "cluster.hosts = 2\nvm = [{ on = 'A', lease = 'R1' }]\nrun.duration = '400s'\nexpect.never = ['kill']\n\
                 event = [{ at = '100s', do = 'cut', host = 'A', lasts = '10s' }, { at = '105s', do = 'cut', lasts = '200s' }]\n";

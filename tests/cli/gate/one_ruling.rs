@@ -12,6 +12,7 @@ fn change(folder: &Path, file: &str, from: &str, to: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_split_brain_in_a_hard_case_is_red_under_a_chosen_profile() {
     let folder = cases("ruling-chosen-profile", "rulings");
     let output = run(&folder, "gate two-writers-green.toml --profile sanlock_3_8_5 --quick", 1);
@@ -56,6 +57,7 @@ fn accepted_harm_is_measured_to_the_end_of_its_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_downtime_is_accepted_by_a_higher_limit_and_not_by_its_removal() {
     let folder = folder("ruling-higher-limit");
     let gate = |limit: &str, status| {

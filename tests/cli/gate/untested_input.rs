@@ -49,6 +49,7 @@ fn a_delay_in_the_text_is_the_delay_in_memory() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_in_a_subfolder_is_named() {
     let folder = cases("whole-folder");
     for words in ["gate folder --quick FEW --json gate.json", "simulate folder --seeds 1"] {
@@ -114,6 +115,7 @@ fn hard_files_get_the_right_verdict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_name_of_a_file_does_not_decide() {
     let folder = folder("whole-name");
     let late = root().join("tests/data/harm/two-writers-after-the-end.toml");

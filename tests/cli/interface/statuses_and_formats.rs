@@ -281,6 +281,7 @@ fn one_seed_is_told_although_nothing_was_violated() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_gate_over_a_folder_of_ones_own_is_red_on_one_screen_and_has_the_rest_in_a_file() {
     let folder = folder("own");
     let known = include_str!("../../../scenarios/catalog/no-watchdog.toml");

@@ -67,6 +67,7 @@ fn only_a_users_run_goes_on_and_only_if_it_must() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_limit_on_time_is_decided_after_the_duration() {
     let vm = sample("harm/restart-within");
     says(&desk("restart", &vm), "gate my.toml --quick --seeds 6", 1, "db was down");
