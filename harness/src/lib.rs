@@ -47,12 +47,7 @@
 //! leaselab = { package = "leaselab-harness", path = "../leaselab/harness" }    # in your clone
 //!
 //! [profile.dev.package]
-//! "*" = { debug = false, incremental = false }
-//! lease-core = { opt-level = 2, debug-assertions = false }
-//! "model@0.9" = { opt-level = 2, debug-assertions = false }
-//! leaselab-scenario-run = { opt-level = 2, debug-assertions = false }
-//! sim-disk.opt-level = 2
-//! crc32c.opt-level = 2
+//! "*" = { opt-level = 1, debug = false, debug-assertions = false, incremental = false }
 //! ```
 
 #[doc(hidden)]

@@ -37,13 +37,20 @@ fn it_is_green_for_hardened() {
     run_under("hardened");
 }
 
-/// Cargo only warns about a profile line that matches no crate, and a bare `model` would also match a user's own.
+/// Cargo only warns about a profile line that matches no crate.
 #[test]
-fn the_profile_lines_name_this_version() {
+fn the_profile_lines_do_not_expire() {
+    let guide = Page::read("docs/guides/library.md").text;
+    let faster = guide.split("```").find_map(|block| block.strip_prefix("toml\n[profile.dev.package]\n")).unwrap();
+    let lock = std::fs::read_to_string(crate::support::root().join("Cargo.lock")).unwrap();
+    for name in faster.lines().filter_map(|line| line.split([' ', '.']).next()).filter(|name| *name != "\"*\"") {
+        assert!(lock.contains(&format!("\nname = \"{name}\"\n")), "{name}");
+    }
+
     let readme = Page::read("README.md").text;
     let manifest = readme.split("```").find_map(|block| block.strip_prefix("toml\n[dev-dependencies]")).unwrap();
-    let model = concat!("\n\"model@", env!("CARGO_PKG_VERSION_MAJOR"), ".", env!("CARGO_PKG_VERSION_MINOR"), "\" = ");
-    assert!(manifest.contains(model), "{manifest}");
+    let profile = manifest.lines().skip_while(|line| !line.starts_with("[profile")).skip(1).collect::<Vec<_>>();
+    assert!(matches!(profile[..], [line] if line.starts_with("\"*\" = { opt-level")), "{manifest}");
     let front_page = Page::read("harness/src/lib.rs").text;
     for line in manifest.lines() {
         assert!(front_page.contains(line.split("  #").next().unwrap().trim()), "{line}");
