@@ -3,6 +3,7 @@
 use super::{Page, RENEW, files, leaselab, renewal, scratch};
 use crate::book::documents::split_at_part;
 use crate::support::{SANLOCK, cores, is_deep, is_renewal, output, root, unwrapped};
+use harness::internal::input::selection::load_file;
 use std::path::{Path, PathBuf};
 
 /// The pages that the quick tests follow. The deep ones follow all.
@@ -205,7 +206,7 @@ fn follow_toml(folder: &Path, name: Option<&str>, text: &str) {
     let file = folder.join(name.unwrap_or("unnamed.toml"));
     std::fs::create_dir_all(file.parent().expect("it is in a folder")).expect("it can be made");
     std::fs::write(&file, text).expect("it can be written");
-    if is_scenario && let Err(error) = scenarios::Scenario::parse("block", &file.to_string_lossy(), text) {
+    if is_scenario && let Err(error) = load_file(&file) {
         panic!("{error}");
     }
 }
