@@ -23,8 +23,7 @@ const STORIES: [(&str, i32, &str); 65] = [
     ("check world-machines.toml", 0, "holds"),
     ("check world-cluster.toml", 0, "violated I-IMAGE"),
     ("simulate pool.toml --seeds 0..5", 0, "holds"),
-    // Up to 0.7.0 this call exited 0, although that profile does not test the file's `restart_within`.
-    ("simulate pool.toml --profile without_leases", 3, "not exercised"),
+    ("simulate pool.toml --profile without_leases", 0, "violated I-SPM"),
     ("simulate hosted-engine.toml --seeds 0..5", 0, "holds"),
     ("simulate incident.toml --seeds 0..3", 0, "holds"),
     ("check world-pool.toml", 0, "holds"),
@@ -73,8 +72,8 @@ const STORIES: [(&str, i32, &str); 65] = [
     ("check world-walks.toml", 0, "undecided"),
     ("simulate accepted-harm.toml --seeds 2", 0, "violated I-UP"),
     ("simulate accepted-causes.toml --seed 28", 0, "violated I-EX"),
-    // Up to 0.7.0 these exited 0. The first does not test `restart_within`, and the second accepts only I-IMAGE.
-    ("simulate virtual-machine.toml --profile without_leases --seed 1", 3, "not exercised"),
+    ("simulate virtual-machine.toml --profile without_leases --seed 1", 0, "holds"),
+    // Up to 0.7.0 this exited 0, although the file accepts only I-IMAGE.
     ("check world-cluster.toml --profile without_leases", 1, "violated I-ONE"),
     ("simulate lesser-counted.toml --seed 51", 0, "holds"),
     ("simulate lesser-counted.toml --seed 51 --set lesser_violations=fail", 1, "violated I-ANS"),
