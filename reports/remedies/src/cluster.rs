@@ -149,13 +149,22 @@ pub fn remedy(all: &[File<'_>], gate: &RedGate<'_>) -> Option<ClusterRemedy> {
     let give_up = |search: &mut Search<'_>, file| search.give_up(file, (gate.seeds)(search.runs.original(file)));
     (files.len()..all.len()).for_each(|file| give_up(&mut search, file));
     let actions = (SEARCH_RUNS * files.iter().map(|file| file.actions).max()?).max(SEARCH_ACTIONS_MIN);
-    let passed = loop {
+    let mut passed = loop {
         match search.run(actions, DETOURS_MAX) {
             Ok(passed) => break passed,
             Err(_) if !(gate.runner.may_go_on)() => return None,
             Err(file) => give_up(&mut search, file),
         }
     };
+    // The search may have blamed a file for a conflict that has ended when a later one was given up.
+    let earlier = search.given_up[untested.len()..].split_last().map_or(Vec::new(), |(_, earlier)| earlier.to_vec());
+    for file in earlier {
+        search.given_up.retain(|other| *other != file);
+        match search.run(actions, DETOURS_MAX) {
+            Ok(with_file) => passed = with_file,
+            Err(_) => give_up(&mut search, file),
+        }
+    }
     let mut found = Found::of(files, untested, passed, &mut search, gate)?;
     found.explain(&search, &|file| (gate.failed_run)(indices[file]), gate.runner.may_go_on);
     let passing = (0..files.len()).filter(|file| found.unmet.iter().all(|unmet| unmet.file != *file));

@@ -55,6 +55,18 @@ fn a_conflict_names_both_files_and_the_limit_that_must_give() {
 
 #[test]
 #[ignore = "slow"]
+fn a_file_with_a_cure_of_its_own_is_not_given_up_for_the_conflict_of_others() {
+    let folder = files("bystander");
+    run(&folder, "scenario new --product ovirt --storage iscsi -o leases/", 0);
+    edit(&folder.join("leases/controller-failover.toml"), "90s", "2min");
+    let (text, remedies) = red(&folder, "leases --quick");
+    let unmet = remedies[0]["unmet"].as_array().unwrap().iter().map(|it| &it["scenario"]).collect::<Vec<_>>();
+    assert_eq!(unmet, ["storage-lost"], "{text}");
+    confirm(&folder, &remedies[0]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_file_that_overrides_a_setting_of_the_remedy_is_named() {
     let folder = files("override");
     run(&folder, "scenario new --product libvirt --storage fc -o leases/", 0);
