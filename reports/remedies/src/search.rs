@@ -83,6 +83,8 @@ pub(crate) struct Search<'a> {
     gate: Gate<'a>,
     /// A lesser violation that the search is about, and that must not just be counted.
     subject: Option<Property>,
+    /// The files that the search is for, with those that were given up.
+    scope: Vec<usize>,
     /// The files for which no settings were found. They may fail with a change, but it must not be unsafe for them.
     pub(crate) given_up: Vec<usize>,
     pub(crate) notes: Vec<Notes>,
@@ -94,7 +96,8 @@ pub(crate) struct Search<'a> {
 impl<'a> Search<'a> {
     pub(crate) fn new(runs: Runs<'a>, gate: Gate<'a>, subject: Option<Property>) -> Search<'a> {
         let (notes, (given_up, partial, queue, visited)) = (vec![Notes::default(); runs.files()], Default::default());
-        Search { runs, gate, subject, given_up, notes, partial, queue, visited }
+        let scope = (0..runs.files()).collect();
+        Search { runs, gate, subject, scope, given_up, notes, partial, queue, visited }
     }
 
     /// `seeds` are those of the file's gate.
@@ -128,6 +131,21 @@ impl<'a> Search<'a> {
             }
         }
         Err(best.failures[0].file)
+    }
+
+    /// Searches for a file that was given up and one `other`, as if there were no more. That adds nothing to the notes.
+    pub(crate) fn pass_together(&mut self, file: usize, other: usize, actions: u64, detours: u32) -> bool {
+        let whole = (self.scope.clone(), self.given_up.clone(), self.notes.clone());
+        self.scope = vec![file.min(other), file.max(other)];
+        self.given_up.retain(|it| *it == other);
+        let has_passed = self.run(actions, detours).is_ok();
+        (self.scope, self.given_up, self.notes) = whole;
+        has_passed
+    }
+
+    /// Returns the files that are not given up, and have failed with some settings.
+    pub(crate) fn demanding(&self) -> impl Iterator<Item = usize> {
+        self.active().filter(|file| self.runs.has_probes(*file))
     }
 
     fn next(&mut self) -> Option<Queued> {
@@ -282,7 +300,7 @@ impl<'a> Search<'a> {
     }
 
     fn failed_probes(&mut self, change: &Change) -> impl Iterator<Item = Failure> {
-        (0..self.runs.files()).filter_map(|file| match self.given_up.contains(&file) {
+        self.scope.iter().filter_map(|&file| match self.given_up.contains(&file) {
             true => self.runs.stays_safe(change, file, None).err(),
             false => self.runs.first_failure(change, file),
         })
@@ -290,7 +308,7 @@ impl<'a> Search<'a> {
 
     fn active(&self) -> impl Iterator<Item = usize> + use<> {
         let given_up = self.given_up.clone();
-        (0..self.runs.files()).filter(move |file| !given_up.contains(file))
+        self.scope.clone().into_iter().filter(move |file| !given_up.contains(file))
     }
 
     /// Whether a failure is a lesser bug of a release, which the file does not count yet.

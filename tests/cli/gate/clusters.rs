@@ -62,6 +62,8 @@ fn a_file_with_a_cure_of_its_own_is_not_given_up_for_the_conflict_of_others() {
     let (text, remedies) = red(&folder, "leases --quick");
     let unmet = remedies[0]["unmet"].as_array().unwrap().iter().map(|it| &it["scenario"]).collect::<Vec<_>>();
     assert_eq!(unmet, ["storage-lost"], "{text}");
+    // The first cure of storage-lost also fails migration-in-outage, but another one passes both.
+    assert_eq!(remedies[0]["unmet"][0]["conflicts_with"], json!(["controller-failover"]), "{text}");
     confirm(&folder, &remedies[0]);
 }
 
@@ -199,6 +201,24 @@ fn no_remedy_trades_downtime_for_a_split_brain() {
         let (text, remedies) = red(&folder, "own --quick --seeds 1");
         assert!(!remedies[0]["set"].to_string().contains("our_host_name"), "{text}");
         assert_has(&text, &["conflicts with restart"]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn files_that_each_forbid_another_cure_conflict_only_together() {
+    let power = "event = [{ at = '201s', do = 'power-loss', lasts = '30s' }]\nexpect.max_downtime = '170s'";
+    // One forbids a shorter io_timeout, and the other our_host_name.
+    let outage = "event = [{ at = '180s..240s', do = 'cut', lasts = '35s' }]\nexpect.never = ['kill', 'reset']";
+    let restart = "event = [{ at = '100s', host = 'node1', do = 'kill-daemon', lasts = '1s' }, \
+                   { at = '130s', host = 'node2', do = 'start-vm', vm = 'vm1' }]";
+    let folder = ovirt_with("together", &[("power", power), ("outage", outage), ("restart", restart)]);
+    edit(&folder.join("own/cluster.toml"), "our_host_name = true", "our_host_name = false");
+    assert_has(&red(&folder, "own --quick --seeds 4").0, &["power conflicts with outage and restart together."]);
+    for other in ["outage", "restart"] {
+        let (text, remedies) = red(&folder, &format!("own/power.toml own/{other}.toml --quick --seeds 4"));
+        assert_eq!(remedies[0]["unmet"], json!([]), "{text}");
+        confirm(&folder, &remedies[0]);
     }
 }
 

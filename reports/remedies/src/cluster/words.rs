@@ -98,7 +98,8 @@ impl Found<'_> {
         let danger = unmet.danger.as_ref().map(|(settings, rival, why)| {
             format!(" {settings} would help, but is unsafe for {}: {why}.", self.list([*rival]))
         });
-        format!(" {name} conflicts with {rivals}.{}", danger.unwrap_or_default())
+        let together = if unmet.rivals_are_joint { " together" } else { "" };
+        format!(" {name} conflicts with {rivals}{together}.{}", danger.unwrap_or_default())
     }
 
     fn settings(&self) -> impl Iterator<Item = String> {
