@@ -95,6 +95,7 @@ pub struct ClusterRemedy {
 pub struct UnmetScenario {
     scenario: String,
     conflicts_with: Vec<String>,
+    only_together: bool,
     needed_max_downtime_seconds: Option<u64>,
 }
 
@@ -103,9 +104,10 @@ impl UnmetScenario {
     pub fn new(
         scenario: String,
         conflicts_with: Vec<String>,
+        only_together: bool,
         needed_max_downtime_seconds: Option<u64>,
     ) -> UnmetScenario {
-        UnmetScenario { scenario, conflicts_with, needed_max_downtime_seconds }
+        UnmetScenario { scenario, conflicts_with, only_together, needed_max_downtime_seconds }
     }
 }
 

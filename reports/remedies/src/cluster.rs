@@ -1,5 +1,6 @@
 //! One remedy for all files about one cluster: the settings that pass them all, or else the files that conflict.
 
+mod rivals;
 mod words;
 
 use crate::Remedies;
@@ -67,7 +68,7 @@ struct Unmet {
     what: String,
     /// The violated invariant, unless that is a limit of the file.
     invariant: Option<Property>,
-    /// The files with which no settings pass this one.
+    /// The files with which no settings pass this one. Until [`Found::name_rivals`], those that its first cure harms.
     rivals: Vec<usize>,
     /// Whether it passes with each of them alone.
     rivals_are_joint: bool,
@@ -168,9 +169,7 @@ pub fn remedy(all: &[File<'_>], gate: &RedGate<'_>) -> Option<ClusterRemedy> {
         }
     }
     let mut found = Found::of(files, untested, passed, &mut search, gate)?;
-    for unmet in &mut found.unmet {
-        unmet.check_rivals(&mut search, actions);
-    }
+    found.name_rivals(&mut search, actions);
     found.explain(&search, &|file| (gate.failed_run)(indices[file]), gate.runner.may_go_on);
     let passing = (0..files.len()).filter(|file| found.unmet.iter().all(|unmet| unmet.file != *file));
     let command =
@@ -310,20 +309,6 @@ impl Unmet {
         let danger = conflict.as_ref().zip(*danger).map(|((cure, _), (rival, why))| (cure.settings(), rival, why));
         let needed_limit = experiment.and_then(measure);
         Unmet { file, what, invariant, rivals, rivals_are_joint: false, danger, needed_limit, advice: None }
-    }
-
-    /// The first cure may harm a file that another cure spares, and spare the one that stands in the way of all others. So
-    /// each file that has had a say gets a search with this one alone.
-    fn check_rivals(&mut self, search: &mut Search<'_>, actions: u64) {
-        let suspects = self.rivals.iter().copied().chain(search.demanding()).collect::<BTreeSet<_>>();
-        if self.rivals.is_empty() || suspects.len() == 1 {
-            return;
-        }
-        let is_rival = |other: &usize| !search.pass_together(self.file, *other, actions, DETOURS_MAX);
-        self.rivals = suspects.iter().copied().filter(is_rival).collect();
-        if self.rivals.is_empty() {
-            (self.rivals, self.rivals_are_joint) = (Vec::from_iter(suspects), true);
-        }
     }
 }
 

@@ -76,6 +76,8 @@ pub(crate) struct Notes {
     pub(crate) conflict: Option<(Change, Vec<usize>)>,
     /// Why that change is unsafe for one of those files, if it is.
     pub(crate) danger: Option<(usize, &'static str)>,
+    /// Whether it has ruled any settings out. If not, the search would have gone the same way without it.
+    pub(crate) has_objected: bool,
 }
 
 pub(crate) struct Search<'a> {
@@ -133,19 +135,15 @@ impl<'a> Search<'a> {
         Err(best.failures[0].file)
     }
 
-    /// Searches for a file that was given up and one `other`, as if there were no more. That adds nothing to the notes.
-    pub(crate) fn pass_together(&mut self, file: usize, other: usize, actions: u64, detours: u32) -> bool {
+    /// Searches for the `wanted` files, even if they were given up, and the `others`, as if there were no more. That adds
+    /// nothing to the notes.
+    pub(crate) fn pass_together(&mut self, wanted: &[usize], others: &[usize], actions: u64, detours: u32) -> bool {
         let whole = (self.scope.clone(), self.given_up.clone(), self.notes.clone());
-        self.scope = vec![file.min(other), file.max(other)];
-        self.given_up.retain(|it| *it == other);
+        self.scope.retain(|file| wanted.contains(file) || others.contains(file));
+        self.given_up.retain(|file| others.contains(file));
         let has_passed = self.run(actions, detours).is_ok();
         (self.scope, self.given_up, self.notes) = whole;
         has_passed
-    }
-
-    /// Returns the files that are not given up, and have failed with some settings.
-    pub(crate) fn demanding(&self) -> impl Iterator<Item = usize> {
-        self.active().filter(|file| self.runs.has_probes(*file))
     }
 
     fn next(&mut self) -> Option<Queued> {
@@ -287,10 +285,11 @@ impl<'a> Search<'a> {
                 continue;
             }
             if !failures.is_empty() {
+                failures.iter().for_each(|failure| self.notes[failure.file].has_objected = true);
                 return Err(Attempt { change, failures, is_new });
             }
             let needed = if stage == Stage::FewSeeds { self.needed(&change) } else { change.clone() };
-            match self.judge(&needed, stage) {
+            match self.judge(&needed, stage).inspect_err(|failure| self.notes[failure.file].has_objected = true) {
                 Ok(runs) => return Ok(Passed { change: needed, runs }),
                 // That run is now a probe, which the whole change may pass.
                 Err(failure) if failure.probe.is_some() => is_new = true,

@@ -208,18 +208,25 @@ fn no_remedy_trades_downtime_for_a_split_brain() {
 #[ignore = "slow"]
 fn files_that_each_forbid_another_cure_conflict_only_together() {
     let power = "event = [{ at = '201s', do = 'power-loss', lasts = '30s' }]\nexpect.max_downtime = '170s'";
-    // One forbids a shorter io_timeout, and the other our_host_name.
-    let outage = "event = [{ at = '180s..240s', do = 'cut', lasts = '35s' }]\nexpect.never = ['kill', 'reset']";
+    // One would get kills from a shorter io_timeout, and the other a split brain from our_host_name.
+    let outage = "event = [{ at = '180s..240s', do = 'cut', lasts = '35s' }]";
     let restart = "event = [{ at = '100s', host = 'node1', do = 'kill-daemon', lasts = '1s' }, \
                    { at = '130s', host = 'node2', do = 'start-vm', vm = 'vm1' }]";
     let folder = ovirt_with("together", &[("power", power), ("outage", outage), ("restart", restart)]);
     edit(&folder.join("own/cluster.toml"), "our_host_name = true", "our_host_name = false");
-    assert_has(&red(&folder, "own --quick --seeds 4").0, &["power conflicts with outage and restart together."]);
+    let (text, remedies) = red(&folder, "own --quick --seeds 4");
+    assert_has(&text, &["power conflicts with outage and restart together."]);
+    assert_eq!(remedies[0]["unmet"][0]["only_together"], true);
     for other in ["outage", "restart"] {
         let (text, remedies) = red(&folder, &format!("own/power.toml own/{other}.toml --quick --seeds 4"));
         assert_eq!(remedies[0]["unmet"], json!([]), "{text}");
         confirm(&folder, &remedies[0]);
     }
+    // With the longest of these power losses, no setting passes the file even alone.
+    edit(&folder.join("own/power.toml"), "'30s'", "'30s..200s'");
+    edit(&folder.join("own/power.toml"), "170s", "230s");
+    let (text, remedies) = red(&folder, "own --quick --seeds 4");
+    assert_eq!(remedies[0]["unmet"][0]["conflicts_with"], json!([]), "{text}");
 }
 
 #[test]

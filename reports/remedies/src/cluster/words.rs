@@ -36,13 +36,20 @@ impl Found<'_> {
         remedy.unmet = self
             .unmet
             .iter()
-            .map(|it| UnmetScenario::new(self.name(it.file), self.names(it.rivals.clone()), it.needed_limit))
+            .map(|it| {
+                UnmetScenario::new(
+                    self.name(it.file),
+                    self.names(it.rivals.clone()),
+                    it.rivals_are_joint,
+                    it.needed_limit,
+                )
+            })
             .collect();
         (remedy.why, remedy.what_to_do) = (self.why(), lines.join("\n"));
         remedy
     }
 
-    fn name(&self, file: usize) -> String {
+    pub(super) fn name(&self, file: usize) -> String {
         self.files.get(file).unwrap_or_else(|| &self.untested[file - self.files.len()]).scenario.name.clone()
     }
 
@@ -53,6 +60,12 @@ impl Found<'_> {
             names.extend((!names.contains(&name)).then_some(name));
         }
         names
+    }
+
+    /// The first profile stands for a file.
+    fn unmet_files(&self) -> Vec<&Unmet> {
+        let mut known = BTreeSet::new();
+        self.unmet.iter().filter(|unmet| known.insert(self.name(unmet.file))).collect()
     }
 
     fn list(&self, files: impl IntoIterator<Item = usize>) -> String {
@@ -82,7 +95,7 @@ impl Found<'_> {
         if self.unmet.is_empty() {
             return vec![format!("{these} {whole}:")];
         }
-        let conflicts = self.unmet.iter().filter(|unmet| !unmet.rivals.is_empty());
+        let conflicts = self.unmet_files().into_iter().filter(|unmet| !unmet.rivals.is_empty());
         let mut text = conflicts.map(|unmet| self.conflict(unmet)).collect::<String>();
         if all > 1 || !text.is_empty() {
             text.insert_str(0, &format!("No safe setting that leaselab tried passes {whole}."));
@@ -121,8 +134,7 @@ impl Found<'_> {
 
     /// Says for each unmet file which of its limits must give, or what else is left to do about it.
     fn what_is_left(&self) -> Vec<String> {
-        let mut known = BTreeSet::new();
-        let unmet = self.unmet.iter().filter(|unmet| known.insert(self.name(unmet.file))).collect::<Vec<_>>();
+        let unmet = self.unmet_files();
         let mut lines = unmet.iter().filter_map(|unmet| self.limit_of(unmet)).collect::<Vec<_>>();
         if unmet.iter().any(|unmet| unmet.advice.is_none()) && !self.tried.is_empty() {
             lines.push(format!("leaselab tried {}.", listed(&self.tried)));
