@@ -1,8 +1,8 @@
 //! The shell commands that make guests into the cluster of a trial. `repeatable.rs` has checked all names in them.
 
+use crate::Releases;
 use crate::repeatable::DATA_OFFSET;
-use crate::trial::{POLLING, Trial};
-use crate::{Releases, SECOND};
+use crate::trial::Trial;
 use explain::procedures::{CLASSIC_LEASES, CLASSIC_LEASES_BY_OPTION, ENABLE_ADOPTION, Procedure, SET_UP_FENCING};
 use model::lvm::{LvmCommand, LvmVerb};
 use model::setup::{Host, LockspaceIx, ResourceIx};
@@ -47,6 +47,42 @@ pub(crate) fn creates_a_group(procedure: &str) -> bool {
     [CLASSIC_LEASES.name, CLASSIC_LEASES_BY_OPTION.name].contains(&procedure)
 }
 
+/// multipath's settings for one disk.
+pub(crate) struct MultipathSettings {
+    /// A number, `fail` or `queue`.
+    pub(crate) no_path_retry: String,
+    pub(crate) polling_interval: u32,
+    pub(crate) fast_io_fail_tmo: u32,
+}
+
+/// Returns the command that writes multipath.conf for the disks with these numbers. A host has only one value for each
+/// timer, so the first disk decides those.
+pub(crate) fn multipath_conf(disks: &[MultipathSettings], has_keys: bool) -> String {
+    let Some(MultipathSettings { polling_interval, fast_io_fail_tmo, .. }) = disks.first() else {
+        return String::new();
+    };
+    let mut maps = String::new();
+    for (number, MultipathSettings { no_path_retry, .. }) in disks.iter().enumerate() {
+        maps += &format!(
+            "  multipath {{\n    wwid {WWID_PREFIX}{number:025}\n    alias disk{number}\n    no_path_retry {no_path_retry}\n  }}\n"
+        );
+    }
+    let keys = if has_keys { "  reservation_key file\n" } else { "" };
+    format!(
+        "cat >/etc/multipath.conf <<END\ndefaults {{\n  find_multipaths no\n  polling_interval {polling_interval}\n  \
+         fast_io_fail_tmo {fast_io_fail_tmo}\n{keys}}}\nmultipaths {{\n{maps}}}\nEND\n"
+    )
+}
+
+/// Returns the commands that mount the storage with this index as vdsm does, with these options.
+pub(crate) fn mount_command(storage: usize, options: &str) -> String {
+    let export = if options.contains("vers=4") { "/" } else { "/export" };
+    let address = format!("10.1.0.{}", storage + 1);
+    format!(
+        "mkdir -p /mnt/{storage}\nmount -t nfs -o {options},nosharecache,nolock {address}:{export} /mnt/{storage}\n"
+    )
+}
+
 /// Writes the commands of one trial.
 pub(crate) struct Commands<'a> {
     trial: &'a Trial,
@@ -78,36 +114,19 @@ impl<'a> Commands<'a> {
             return self.mount(number);
         }
         let Scenario { lvm, storages, .. } = &self.trial.scenario;
-        let map = |(number, disk): (usize, &Disk)| {
-            let retries = self.trial.no_path_retry(disk.storage);
-            format!(
-                "  multipath {{\n    wwid {WWID_PREFIX}{number:025}\n    alias disk{number}\n    no_path_retry {retries}\n  }}\n"
-            )
-        };
-        let maps: String = self.disks.iter().enumerate().map(map).collect();
+        let settings: Vec<_> = self.disks.iter().map(|disk| self.trial.multipath(disk.storage)).collect();
         let has_keys = lvm.groups.iter().any(|group| group.persist) && !self.runs(&SET_UP_FENCING);
-        let keys = if has_keys { "  reservation_key file\n" } else { "" };
-        format!(
-            "set -e\ncat >/etc/multipath.conf <<END\ndefaults {{\n  find_multipaths no\n  polling_interval {polling}\n  \
-             fast_io_fail_tmo 5\n{keys}}}\nmultipaths {{\n{maps}}}\nEND\n\
-             attach {number} {storages} {disks}",
-            polling = POLLING / SECOND,
-            storages = storages.len(),
-            disks = self.disks.len(),
-        )
+        let conf = multipath_conf(&settings, has_keys);
+        format!("set -e\n{conf}attach {number} {} {}", storages.len(), self.disks.len())
     }
 
-    /// Mounts each storage as vdsm does, with the scenario's options.
     fn mount(&self, number: usize) -> String {
-        let mut lines = vec![format!("set -e\nattach {number} 0 0")];
+        let mut script = format!("set -e\nattach {number} 0 0\n");
         for storage in 0..self.trial.scenario.storages.len() {
             let options = self.trial.scenario.mount(storage).expect("all storages have them");
-            let (address, folder) = (format!("10.1.0.{}", storage + 1), format!("/mnt/{storage}"));
-            lines.push(format!("mkdir -p {folder}"));
-            let export = if options.is_version_4 { "/" } else { "/export" };
-            lines.push(format!("mount -t nfs -o {options},nosharecache,nolock {address}:{export} {folder}"));
+            script += &mount_command(storage, &options.to_string());
         }
-        lines.join("\n")
+        script.trim_end().to_owned()
     }
 
     /// Attaches the disks of a host, gives it the scenario's settings, and starts its services.

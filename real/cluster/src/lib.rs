@@ -13,6 +13,7 @@
 mod clients;
 mod commands;
 mod comparison;
+mod delays;
 mod drive;
 mod follower;
 mod guest;
@@ -32,6 +33,7 @@ mod switch;
 mod trial;
 
 pub use comparison::{Comparison, Conclusion, Row};
+pub use delays::{Access, DelaySample, Loss};
 pub use drive::run;
 pub use image::{Image, Releases};
 pub use observation::{Observation, moment};

@@ -24,6 +24,15 @@ struct State {
     ports: BTreeMap<usize, SyncSender<Vec<u8>>>,
     /// Each guest and storage between which no frame passes.
     cuts: BTreeSet<(usize, u8)>,
+    /// What each guest has sent into a cut, since [`Switch::take_dropped`] last asked.
+    dropped: BTreeMap<(usize, u8), BTreeSet<Frame>>,
+}
+
+/// What an Ethernet frame carries.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Frame {
+    Ip,
+    Arp,
 }
 
 impl Switch {
@@ -61,15 +70,24 @@ impl Switch {
         self.state().cuts.iter().any(|(cut, _)| *cut == guest)
     }
 
+    /// Returns the kinds of frames that a guest has sent into its cut from a storage since the last call.
+    pub(crate) fn take_dropped(&self, guest: usize, storage: u8) -> BTreeSet<Frame> {
+        self.state().dropped.remove(&(guest, storage + 1)).unwrap_or_default()
+    }
+
     fn pass_on(&self, from: usize, with_length: &[u8]) {
-        let (frame, state) = (&with_length[LENGTH..], self.state());
+        let frame = &with_length[LENGTH..];
+        let mut state = self.state();
         // Where the array's address ends, in a frame from the array and in one to it.
-        let ends = match frame.get(12..14) {
-            Some([0x08, 0x00]) => [29, 33],
-            Some([0x08, 0x06]) => [31, 41],
+        let (kind, ends) = match frame.get(12..14) {
+            Some([0x08, 0x00]) => (Frame::Ip, [29, 33]),
+            Some([0x08, 0x06]) => (Frame::Arp, [31, 41]),
             _ => return,
         };
         let Some(storage) = frame.get(ends[usize::from(from != ARRAY)]) else { return };
+        if state.cuts.contains(&(from, *storage)) {
+            state.dropped.entry((from, *storage)).or_default().insert(kind);
+        }
         for (to, port) in &state.ports {
             let is_addressed = frame[0] == 0xff || usize::from(frame[5]) == *to;
             if is_addressed && (from == ARRAY) != (*to == ARRAY) && !state.cuts.contains(&(from.max(*to), *storage)) {

@@ -4,6 +4,7 @@
 //! *allowances*: the cluster acts at the lower end, but emulated hosts need some time that the simulator does not model. So
 //! the simulator draws from the whole range, and its runs together are the prediction.
 
+use crate::commands::MultipathSettings;
 use crate::image::Releases;
 use crate::repeatable::{FAULTS_LEFT_OUT, check};
 use crate::{SECOND, clients, digest, moments, stand_ins};
@@ -143,6 +144,10 @@ impl Trial {
             (_, 0) => "fail".to_owned(),
             (_, retries) => retries.to_string(),
         }
+    }
+
+    pub(crate) fn multipath(&self, storage: u8) -> MultipathSettings {
+        MultipathSettings { no_path_retry: self.no_path_retry(storage), polling_interval: 5, fast_io_fail_tmo: 5 }
     }
 
     /// Returns a name for what the cluster is asked to do. It changes when a record of the trial becomes outdated.
