@@ -30,6 +30,9 @@ mod items_0_7_0;
 #[rustfmt::skip]
 #[path = "items/0.8.0.rs"]
 mod items_0_8_0;
+#[rustfmt::skip]
+#[path = "items/0.9.0.rs"]
+mod items_0_9_0;
 mod keys;
 #[allow(deprecated)]
 mod library;

@@ -1,15 +1,17 @@
-//! Tests that files from earlier releases can still be opened, and have the same results: scenarios, state spaces,
-//! traces, pages, parts of campaigns, estimates, records of emulated hosts, and images of lease disks. `flags.tsv` has a
-//! call with the files of a gate.
+//! Tests that files from earlier releases can still be opened, and have the same results: scenarios, directories of
+//! clusters, state spaces, traces, pages, parts of campaigns, estimates, records of emulated hosts, and images of lease
+//! disks. `flags.tsv` has a call with the files of a gate.
 
 use super::calls::{STORED, breaks, call, kept};
 use super::keys::{changes, keys_of};
 use crate::support::{SANLOCK, depth, folder, sample, sanlock_is_installed, unwrapped};
+use harness::internal::input::selection::load_file;
 use serde_json::Value;
+use std::collections::BTreeSet;
 use std::path::Path;
 
 /// For each scenario, the command, its exit status, and the result.
-const STORIES: [(&str, i32, &str); 65] = [
+const STORIES: [(&str, i32, &str); 69] = [
     ("simulate every-key.toml --seed 1", 3, "not exercised"),
     ("simulate daemon-killed.toml", 0, "holds"),
     ("simulate daemon-killed.toml --profile sanlock_3_8_5", 0, "violated I-EX"),
@@ -77,6 +79,10 @@ const STORIES: [(&str, i32, &str); 65] = [
     ("check world-cluster.toml --profile without_leases", 1, "violated I-ONE"),
     ("simulate lesser-counted.toml --seed 51", 0, "holds"),
     ("simulate lesser-counted.toml --seed 51 --set lesser_violations=fail", 1, "violated I-ANS"),
+    ("simulate blocked-lease.toml --seed 0", 0, "holds"),
+    ("simulate failed-dump.toml --seed 0", 1, "violated I-ONE"),
+    ("simulate failed-dump.toml --seed 0 --profile hardened", 0, "holds"),
+    ("simulate libvirt-dead-host.toml --seed 0", 0, "holds"),
 ];
 
 /// The option that spares the quick tests the search for a failure's cause, where they read only the JSON.
@@ -110,6 +116,45 @@ fn stories_come_to_the_same() {
         }
     });
     assert!(broken.is_empty(), "{}", broken.join("\n"));
+}
+
+/// The directories that `scenario new` and `scenario import` have written, each with the number of its failures.
+const CLUSTERS: [(&str, usize); 5] =
+    [("ovirt-iscsi", 5), ("libvirt-nfs", 3), ("lvm-iscsi", 3), ("ovirt-hosted-nfs", 5), ("imported-cluster", 3)];
+
+/// Their verdicts depend on the simulated delays of multipath and NFS, so a run may pass or fail.
+#[test]
+fn directories_of_clusters_open() {
+    let all = folder("released-clusters");
+    for (cluster, count) in CLUSTERS {
+        STORED.give(cluster, &all);
+        let names = STORED.names().filter_map(|name| name.strip_prefix(cluster)?.strip_prefix('/'));
+        let failures = names.filter_map(|name| name.strip_suffix(".toml")).filter(|name| *name != "cluster");
+        let failures = failures.collect::<BTreeSet<_>>();
+        assert_eq!(failures.len(), count, "{cluster}");
+
+        let shared = std::fs::read_to_string(all.join(cluster).join("cluster.toml")).expect("it is there");
+        let shared = shared.parse::<toml::Table>().expect("it is TOML");
+        for failure in &failures {
+            let file = format!("{cluster}/{failure}.toml");
+            let scenario = load_file(&all.join(&file)).unwrap_or_else(|why| panic!("{why}"));
+            let unused = scenarios::unused(&scenario);
+            assert!(unused.iter().all(|key| !key.is_demand), "{file}: {unused:?}");
+            let merged = scenario.text.parse::<toml::Table>().expect("it is TOML");
+            for table in ["cluster", "host", "storage"] {
+                assert_eq!(merged.get(table), shared.get(table), "{file}: {table}");
+            }
+        }
+
+        // A gate takes `cluster.toml` for no scenario. With `--fail-fast` it searches no remedy.
+        let done = call(&format!("gate {cluster} --quick --seeds 1 --fail-fast -q --json {cluster}.json"), &all);
+        assert!([0, 1].contains(&done.status), "{cluster}: {}", done.last_word());
+        let gate = json(&all.join(format!("{cluster}.json")));
+        let self_tests = gate["self_tests"].as_u64().expect("it is a number") as usize;
+        let results = &gate["results"].as_array().expect("it is a list")[self_tests..];
+        let gated = results.iter().filter_map(|result| result["scenario"].as_str());
+        assert_eq!(gated.collect::<BTreeSet<_>>(), failures, "{cluster}");
+    }
 }
 
 /// The only stored trace of the real sanlock.
@@ -150,13 +195,15 @@ fn traces_replay() {
 /// A trace lacks the code of a user's invariant, so only a gate with an invariant of that name can judge it.
 #[test]
 fn the_trace_of_an_own_invariant_is_still_a_regression_test() {
-    let (here, file, name) = (folder("released-own-invariant"), "own-invariant.trace", "version below 3");
-    STORED.give(file, &here);
-    let gate = harness::Gate::new([here.join(file)]);
-    let report =
-        gate.invariant(name, |view| view.leader("R1").is_none_or(|it| it.version < 3)).run().expect("it opens");
-    let is_found = report.results().iter().any(|result| result.property.as_deref() == Some(name));
-    assert!(is_found && !report.is_green(), "{report}");
+    let (here, name) = (folder("released-own-invariant"), "version below 3");
+    for file in ["own-invariant.trace", "own-invariant-shrunk.trace"] {
+        STORED.give(file, &here);
+        let gate = harness::Gate::new([here.join(file)]);
+        let report =
+            gate.invariant(name, |view| view.leader("R1").is_none_or(|it| it.version < 3)).run().expect("it opens");
+        let is_found = report.results().iter().any(|result| result.property.as_deref() == Some(name));
+        assert!(is_found && !report.is_green(), "{file}: {report}");
+    }
 }
 
 #[test]
@@ -219,7 +266,9 @@ fn differences(before: &Value, now: &Value, path: &str, found: &mut Vec<String>)
 #[test]
 fn parts_of_campaigns_are_merged_to_the_same_sums() {
     let all = folder("released-parts");
-    for kind in ["", "storm-", "pool-", "generated-", "guided-", "lvm-", "timed-", "tested-", "writes-", "counted-"] {
+    let kinds =
+        ["", "storm-", "pool-", "generated-", "guided-", "lvm-", "timed-", "tested-", "writes-", "counted-", "relied-"];
+    for kind in kinds {
         let words = format!("merge {kind}part1.json {kind}part2.json --json result.json");
         STORED.give(&words, &all);
         let done = call(&words, &all);

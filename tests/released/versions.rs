@@ -8,8 +8,8 @@ use std::io::Read as _;
 use std::sync::LazyLock;
 
 /// The commits that count as releases.
-const VERSIONS: [&str; 9] =
-    ["e72b336", "bed21dc", "58a7f08", "4e482ce", "cf9850f", "8545741", "18844c9", "af7874d", "c4c466b"];
+const VERSIONS: [&str; 10] =
+    ["e72b336", "bed21dc", "58a7f08", "4e482ce", "cf9850f", "8545741", "18844c9", "af7874d", "c4c466b", "3d3a9cd"];
 
 /// A file in the archive of a release.
 struct File {

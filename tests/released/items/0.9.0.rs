@@ -1,0 +1,12 @@
+//! Uses what a release has added to the library. `.ci/released-items` wrote this file, which must stay unchanged.
+//!
+//! If it does not compile, a change breaks programs. CONTRIBUTING.md says how to add to the library without that.
+
+#![allow(warnings, clippy::all)]
+
+
+// The feature `mutants` adds fields, which are not promised.
+#[cfg(not(feature = "mutants"))]
+mod exhaustive {
+    const _: () = { fn f(it: &model::excuse::Excuse) { match *it { model::excuse::Excuse::DamagedArea => {} model::excuse::Excuse::SharedHostId => {} model::excuse::Excuse::UnknownRecord => {} model::excuse::Excuse::LeaseInDoubt => {} model::excuse::Excuse::UncertainScan => {} model::excuse::Excuse::StalledWdmd => {} model::excuse::Excuse::VoteForgotten => {} model::excuse::Excuse::VoteErasedAfterError => {} model::excuse::Excuse::VoteErasedBySharer => {} model::excuse::Excuse::BallotForOldVersion => {} model::excuse::Excuse::BlockBeforeConversion => {} model::excuse::Excuse::BlockAfterLateWrite => {} model::excuse::Excuse::DamagedBlockSkipped => {} model::excuse::Excuse::WriteAfterTimeout => {} model::excuse::Excuse::UnorderedCommands => {} model::excuse::Excuse::ValueWrittenAgain => {} model::excuse::Excuse::ValueAfterLateWrite => {} model::excuse::Excuse::CommittedWithNewStamp => {} model::excuse::Excuse::LeaderAfterLateWrite => {} model::excuse::Excuse::ShareErased => {} model::excuse::Excuse::ReleaseNotRepeated => {} model::excuse::Excuse::AbortedJoin => {} model::excuse::Excuse::RejoinByName => {} model::excuse::Excuse::ClaimAtOnce => {} model::excuse::Excuse::HostIdWithoutTimeout => {} model::excuse::Excuse::LateAnswerBelieved => {} model::excuse::Excuse::LateJoin => {} model::excuse::Excuse::ExpiredRenewal => {} model::excuse::Excuse::LateFree => {} model::excuse::Excuse::FreeUnderWrites => {} model::excuse::Excuse::OwnerNotInTable => {} model::excuse::Excuse::SharerByTable => {} model::excuse::Excuse::FlagOfAnyVersion => {} model::excuse::Excuse::FreeBeforeBlock => {} model::excuse::Excuse::ConversionsAtOnce => {} model::excuse::Excuse::OtherHostId => {} model::excuse::Excuse::RetreatIsRelease => {} model::excuse::Excuse::JoinUndone => {} model::excuse::Excuse::LeaveBeforeJoin => {} model::excuse::Excuse::RequestOutlivesLockspace => {} model::excuse::Excuse::IndexOfUnlistedLockspace => {} model::excuse::Excuse::OtherSectorSize => {} model::excuse::Excuse::RenewalPreparedEarly => {} model::excuse::Excuse::ScanDuringRenewal => {} model::excuse::Excuse::TestBeforeMessages => {} model::excuse::Excuse::UnarmedConnection => {} _ => {} } } };
+}
