@@ -38,7 +38,7 @@ mod words;
 
 pub use advice::advice;
 #[doc(hidden)]
-pub use advice::{advice_for_lvm, longest_reconnect, price_of_nfs_4, tune_command};
+pub use advice::{advice_for_lvm, price_of_nfs_4, tune_command};
 pub use aftermath::aftermath;
 pub use assumptions::BrokenAssumption;
 pub use ballots::{BallotPicture, PictureCell, PictureRow};
@@ -146,6 +146,14 @@ impl Observer<'_> {
 }
 
 impl Account {
+    /// Whether a VM has paused before sanlock could kill it.
+    #[doc(hidden)]
+    pub fn has_paused_vm(&self) -> bool {
+        let first =
+            self.facts.iter().find(|fact| matches!(fact.kind, facts::Kind::MachinePaused | facts::Kind::MachineKilled));
+        first.is_some_and(|fact| fact.kind == facts::Kind::MachinePaused)
+    }
+
     /// Returns the account of a run whose events `observer` has received. After a violation, runs the seed again and
     /// further while `go_on` returns true, to learn how long the violation lasts.
     pub fn of_outcome(case: &Case<'_>, observer: Observer<'_>, outcome: &Outcome, go_on: &dyn Fn() -> bool) -> Account {

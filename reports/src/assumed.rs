@@ -21,7 +21,7 @@ pub(crate) fn warnings(scenario: &Scenario, profile: ProfileName, tested: &Teste
 }
 
 /// What a stock host or a new cluster does instead of a default of scenario files, and how a file states that.
-const DEFAULTS: [(Reliance, &str); 6] = [
+const DEFAULTS: [(Reliance, &str); 7] = [
     (
         Reliance::Watchdog,
         "The watchdog resets a host here, but Debian 12 starts sanlock without it (-w 0 in /etc/default/sanlock). State \
@@ -42,6 +42,11 @@ const DEFAULTS: [(Reliance, &str); 6] = [
         Reliance::QueuedIo,
         "multipath queues I/O for 80 s here, as vdsm configures it. Without vdsm, your array's defaults decide, and I/O may \
          fail at once or wait for ever. State no_path_retry under [cluster].",
+    ),
+    (
+        Reliance::InstantReconnect,
+        "Hosts use their storage as soon as it is back here, but real ones must reconnect first. State no_path_retry, the \
+         mount options or reconnect under [[storage]].",
     ),
     (
         Reliance::GroupRepair,

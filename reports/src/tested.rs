@@ -6,7 +6,9 @@ use lease_core::printable::shown;
 use scenarios::origin::is_of_user;
 use scenarios::{ProfileName, Scenario, Tested};
 use serde::{Deserialize, Serialize};
+use tune::formulas::MARGIN;
 use tune::hazard::{Hazard, hazards};
+use tune::scripted::{outage_without_margin, quickest};
 
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct TestedIn {
@@ -47,6 +49,7 @@ pub fn caveats(judged: &CheckResult, scenario: &Scenario, tested: &Tested) -> Ve
     let Ok(profile) = judged.profile.parse() else { return Vec::new() };
     let mut warnings = Vec::from_iter(unsafe_settings(scenario, profile));
     if judged.standing == Expectation::Expected {
+        warnings.extend(missing_margin(scenario));
         warnings.extend(assumed::warnings(scenario, profile, tested));
         // One run shows its own cause.
         if judged.runs() > 1 {
@@ -58,7 +61,17 @@ pub fn caveats(judged: &CheckResult, scenario: &Scenario, tested: &Tested) -> Ve
 
 /// Returns the warnings about a file's unsafe settings, and about what a pass of these runs would rest on.
 pub fn conditions(scenario: &Scenario, profile: ProfileName, tested: &Tested) -> impl Iterator<Item = String> + use<> {
-    unsafe_settings(scenario, profile).into_iter().chain(assumed::warnings(scenario, profile, tested))
+    let of_settings = unsafe_settings(scenario, profile).into_iter().chain(missing_margin(scenario));
+    of_settings.chain(assumed::warnings(scenario, profile, tested))
+}
+
+fn missing_margin(scenario: &Scenario) -> Option<String> {
+    let seconds = outage_without_margin(scenario).filter(|_| is_of_user(scenario))?.ceil();
+    Some(format!(
+        "Warning: io_timeout {} leaves less than {MARGIN} s before a kill, so real hosts may lose their leases in this \
+         outage. See `leaselab tune --length {seconds}s`.",
+        quickest(scenario).io_timeout
+    ))
 }
 
 /// Returns the warnings about the hazards of a user's file. `None`: it has none.

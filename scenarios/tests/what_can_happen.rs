@@ -52,6 +52,10 @@ const NOT_DRAWN: &[(&str, Reason)] = &[
         Irrelevant("they only delay requests, which searches draw at any time"),
     ),
     (
+        "host.polling_interval storage.polling_interval host.fast_io_fail_tmo storage.fast_io_fail_tmo",
+        Irrelevant("the reader turns them into `fails_after` and `reconnect`"),
+    ),
+    (
         "host.no_path_retry storage.no_path_retry storage.timeo storage.retrans storage.soft storage.hard",
         Irrelevant("the reader turns them into `kind` or `fails_after`"),
     ),

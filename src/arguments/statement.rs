@@ -18,7 +18,7 @@ pub(crate) struct StatedCluster {
     /// The sanlock release: 5.1.1 for sanlock 5, or 3.8.5 (the default) for earlier releases
     #[arg(long, value_name = "RELEASE", value_parser = one_of(RELEASES))]
     release: Option<ProfileName>,
-    /// How long a host takes to reconnect after the storage returns; by default the typical time for --storage
+    /// How long a host takes to reconnect after the storage returns; by default as measured for --storage
     #[arg(long, value_name = "SECONDS", value_parser = crate::arguments::seconds::<u32>(0..=600))]
     reconnect: Option<u32>,
 }

@@ -36,7 +36,7 @@ use std::path::{Path, PathBuf};
 #[derive(Args, Debug)]
 #[command(
     after_help = "Exit status: 0 confirmed, 1 refuted, 2 misuse, 3 not reproduced. With --cluster: 0 the simulator \
-        agrees, 1 it differs, 3 undecided."
+        agrees, 1 it differs or the hosts did forbidden harm, 3 undecided."
 )]
 pub(crate) struct Arguments {
     /// Traces, scenario files, directories or built-in scenario names; by default all scenarios of the catalogue that

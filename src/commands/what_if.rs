@@ -6,6 +6,7 @@ mod fencing;
 mod hazards;
 mod nfs;
 mod present;
+mod reconnect;
 mod recovery;
 mod sweep;
 mod swept_file;
@@ -272,6 +273,7 @@ impl<'a> Work<'a> {
                 .chain(self.warnings_of_fencing())
                 .chain(timeout_advice::of_servers(scenario))
                 .chain(nfs::warnings(&self.choices, variants))
+                .chain(reconnect::warning(&self.choices, variants))
                 .chain(words::drawn(&self.choices))
                 .chain(
                     unchanged_lockspaces(scenario)

@@ -6,10 +6,11 @@
 
 use crate::terminal::interrupt::may_go_on;
 use remedies::{Count, Proof, Remedy, lost_leases};
+use scenarios::delays::PathTimers;
 use scenarios::{Product, ProfileName, Range, Scenario, StorageKind, Transport, moments};
 use tune::advice::{Advice, candidates};
 use tune::edits;
-use tune::formulas::Setting;
+use tune::formulas::{Queue, Setting};
 use tune::scripted;
 
 /// What the proof of a remedy counts.
@@ -76,7 +77,7 @@ fn explanation(advice: &Advice, scenario: &Scenario, watchdog: f64) -> String {
     if waits.is_empty() || (1..scenario.storages.len()).contains(&mounts) {
         waits.push(format!(
             "With multipath, also {}",
-            edits::words_for_multipath(advice.settings(watchdog).no_path_retry)
+            edits::words_for_multipath(new.fitting_retries(Queue::new(PathTimers::USUAL, !scenario.lvm.is_empty())))
         ));
     }
     let storage = waits.join(". ");

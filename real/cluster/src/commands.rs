@@ -136,13 +136,15 @@ impl<'a> Commands<'a> {
         let name = hosts.iter().position(|other| other.host_name == plan.host_name).unwrap_or_default() + 1;
         let draws_names = self.trial.scenario.draws_names(host, self.trial.profile);
         let name = if draws_names { String::new() } else { format!("our_host_name = host{name}\\n") };
+        // Only the debug log has each renewal.
+        let log = if self.trial.follows_renewals { "debug_renew = 1\\nlogfile_priority = 7\\n" } else { "" };
         // The daemon listens only after it has drawn its name.
         let wait = if draws_names { "\nuntil sanlock client status >/dev/null 2>&1; do sleep 1; done" } else { "" };
         let adopts = lvm.groups.iter().any(|group| group.adopt) && !self.runs(&ENABLE_ADOPTION);
         // Debian 12 turns the watchdog off in /etc/default/sanlock.
         format!(
             "{attach}\nrm -f /etc/default/sanlock\nmkdir -p /etc/sanlock\n\
-             printf 'use_watchdog = {watchdog}\\n{name}' >/etc/sanlock/sanlock.conf\n\
+             printf 'use_watchdog = {watchdog}\\n{name}{log}' >/etc/sanlock/sanlock.conf\n\
              echo 'local/host_id={id}' >/etc/lvm/lvmlocal.conf\n\
              echo 'OPTIONS=\"--sanlock-timeout {timeout}{adopt}\"' >/run/lab/lvmlockd\n\
              systemctl start wdmd sanlock{lvmlockd}{wait}",

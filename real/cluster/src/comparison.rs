@@ -2,6 +2,7 @@
 
 use crate::SECOND;
 use crate::harm;
+use crate::margin::{self, Margin};
 use crate::observation::{Mishap, Observation, Subject, moment};
 use crate::record::Record;
 use crate::trial::Trial;
@@ -47,6 +48,8 @@ pub struct Comparison {
     pub harms: Vec<String>,
     /// The harm on the cluster that `never` or `max_downtime` of the scenario forbids.
     pub forbidden: Vec<String>,
+    /// What the hosts had to spare. Empty if the run is undecided.
+    pub margins: Vec<Margin>,
     /// How many simulated runs have all answers of the cluster, apart from the moments.
     pub agreeing: u64,
     /// How many runs the simulator has made.
@@ -76,13 +79,15 @@ impl Comparison {
             rows: Vec::new(),
             harms: harm::all(record, is_plain),
             forbidden: Vec::new(),
+            margins: Vec::new(),
             agreeing: 0,
             predictions: runs.len() as u64,
         };
         if let Some(reason) = record.undecided.clone().or_else(|| late_beginning(trial, real, runs)) {
             return Comparison { conclusion: Conclusion::Undecided(reason), ..comparison };
         }
-        comparison.forbidden = harm::forbidden(&trial.scenario, real);
+        comparison.forbidden = harm::forbidden(trial, real);
+        comparison.margins = margin::all(trial, record);
         let outcome = outcome(real, trial);
         let outcomes: Vec<_> = runs.iter().map(|run| self::outcome(run, trial)).collect();
         let mut rows = rows_of(&outcome, &outcomes);
@@ -119,7 +124,8 @@ fn late_beginning(trial: &Trial, real: &Observation, runs: &[Observation]) -> Op
     let faults = trial.scenario.script.iter().filter(|event| {
         event.anchor == Anchor::Start && (event.command.fault().is_some() || matches!(event.command, Command::Cut(..)))
     });
-    let first_fault = faults.map(|event| event.at.low).min().unwrap_or(trial.duration());
+    let scripted = faults.map(|event| event.at.low).min().unwrap_or(trial.duration());
+    let first_fault = real.hits.first().map_or(scripted, |hit| hit.at * SECOND);
     let is_ready = |subject: &Subject| subject.uses.first().is_some_and(|first| first.from * SECOND < first_fault);
     let is_late = |(index, subject): &(usize, &Subject)| {
         !is_ready(subject) && runs.iter().all(|run| run.subjects.get(*index).is_some_and(is_ready))
@@ -221,7 +227,8 @@ fn moment_row(
     runs: &[&Observation],
     time: impl Fn(&Observation) -> Option<u64>,
 ) -> Option<Row> {
-    let (cluster, times) = (time(real), runs.iter().filter_map(|run| time(run)).collect::<BTreeSet<_>>());
+    let cluster = time(real);
+    let times: BTreeSet<_> = runs.iter().filter_map(|run| Some(as_on_cluster(time(run)?, run, real))).collect();
     if cluster.is_none() && runs.iter().any(|run| time(run).is_none()) {
         return None;
     }
@@ -231,6 +238,15 @@ fn moment_row(
     let simulator = range.as_ref().map_or("never".to_owned(), |it| format!("{} to {}", at(*it.start()), at(*it.end())));
     let agrees = range.zip(cluster).is_some_and(|(range, cluster)| range.contains(&cluster));
     Some(Row::new(question, &cluster.map_or("never".to_owned(), at), &simulator, agrees))
+}
+
+/// Moves a second of a simulated run, so that its first aimed fault comes when that of the cluster did.
+fn as_on_cluster(second: u64, run: &Observation, real: &Observation) -> u64 {
+    let Some(real_hit) = real.hits.first() else { return second };
+    match run.hits.iter().find(|hit| hit.host == real_hit.host) {
+        Some(hit) if second >= hit.at => second - hit.at + real_hit.at,
+        _ => second,
+    }
 }
 
 /// Each simulated command works for a second or more. A real one may be so many seconds quicker.

@@ -143,21 +143,22 @@ impl DelaySample {
     /// Returns the script that writes to the storage, and reports each result. It repeats a failed write every second.
     fn writer(&self) -> String {
         let DelaySample { storage, pause, .. } = self;
-        let file = match self.access {
-            Access::Iscsi { .. } => format!("/dev/mapper/disk{storage}"),
-            Access::Nfs(_) => format!("/mnt/{storage}/disk{storage}"),
-        };
         let mut script = String::new();
         if self.loss == Loss::Routed {
             for portal in [1, 2] {
                 script += &format!("busybox arp -s {} 52:54:00:00:00:00\n", self.address(portal));
             }
         }
-        // The file stays open, because on NFS an open waits for the server, too.
+        let direct = "/usr/bin/dd if=/etc/machine-id bs=4096 conv=sync,notrunc oflag=direct >&4";
+        let (open, write) = match self.access {
+            Access::Iscsi { .. } => (format!("exec 4<>/dev/mapper/disk{storage}"), direct),
+            // The file stays open, because an open waits for the server, too. dd leaves O_DIRECT set, and NFS takes any
+            // length, so later writes need no process, which is dear under emulation.
+            Access::Nfs(_) => (format!("exec 4<>/mnt/{storage}/disk{storage}; {direct}"), "echo >&4"),
+        };
         script
             + &format!(
-                "exec 4<>{file}\nwhile :; do\n\
-                 if /usr/bin/dd if=/etc/machine-id bs=4096 conv=sync,notrunc oflag=direct >&4 2>/dev/null\n\
+                "{open}\nwhile :; do\nif {write} 2>/dev/null\n\
                  then echo wrote {storage} >&3; read -t {pause} <>/run/lab/silence\n\
                  else echo failed {storage} >&3; read -t 1 <>/run/lab/silence; fi\ndone"
             )

@@ -2,7 +2,9 @@
 //!
 //! Faults happen at once (`events.rs`). Commands wait for their turn on a host, as in the simulator, and a host also
 //! gives some by itself (`jobs.rs`). What sanlock does about a lost lockspace is read from its log (`log.rs`).
+//! That also has the renewals for which aimed faults wait (`aims.rs`).
 
+mod aims;
 mod events;
 mod jobs;
 mod log;
@@ -16,6 +18,7 @@ use crate::rack::{ARRAY, Message, Rack, Ticket};
 use crate::record::Record;
 use crate::trial::Trial;
 use crate::{SECOND, Watch, about};
+use aims::Stage;
 use jobs::Job;
 use log::Log;
 use model::setup::{Host, ResourceIx};
@@ -41,6 +44,12 @@ pub fn run(trial: &Trial, image: &Image, folder: &Path, watch: Watch<'_>) -> Rec
         let result = driver.set_up(&disks).and_then(|()| driver.drive());
         let result = result.and_then(|()| driver.collect());
         driver.record.observation = driver.follower.end();
+        if trial.follows_renewals {
+            for (log, plan) in driver.logs.iter().zip(&trial.scenario.hosts) {
+                let is_reset = driver.record.observation.resets.iter().any(|reset| reset.host == plan.label);
+                driver.record.margins.extend(log.spare.margins(&plan.label, plan.use_watchdog, is_reset));
+            }
+        }
         result
     });
     record.undecided = result.err();
@@ -74,6 +83,8 @@ pub(crate) fn with_date(script: &str) -> String {
 enum Due {
     /// The event with this index in the script.
     Event(usize),
+    /// The latest time for the aim with this index.
+    Deadline(usize),
     PowerOn(Host),
     /// The end of a cut from these storages.
     Mend(Host, Vec<u8>),
@@ -126,6 +137,8 @@ struct Driver<'a> {
     agenda: BTreeMap<u64, VecDeque<Due>>,
     /// The events that wait for a moment, each with the number of such moments still to come.
     anchored: Vec<(usize, u32)>,
+    /// The stage of each aim.
+    stages: Vec<Stage>,
     spare_disks: Vec<String>,
     /// The volumes and groups that do not exist, by their locks.
     missing: BTreeSet<ResourceIx>,
@@ -146,6 +159,7 @@ impl<'a> Driver<'a> {
             hosts: trial.scenario.hosts.iter().map(|_| HostState::default()).collect(),
             agenda: BTreeMap::new(),
             anchored: Vec::new(),
+            stages: vec![Stage::AwaitsRenewal; trial.aims.len()],
             missing: missing.map(|(lock, _)| ResourceIx(lock)).collect(),
         }
     }
@@ -167,8 +181,14 @@ impl<'a> Driver<'a> {
         for (host, plan) in self.all_hosts().zip(&scenario.hosts) {
             self.schedule(plan.starts.low, Due::PowerOn(host));
         }
+        let mut aimed = BTreeSet::new();
+        for (index, aim) in self.trial.aims.iter().enumerate() {
+            self.schedule(aim.deadline(), Due::Deadline(index));
+            aimed.extend(aim.events(&scenario.script).map(|(event, _)| event));
+        }
         for (index, event) in scenario.script.iter().enumerate() {
             match event.anchor {
+                Anchor::Start if aimed.contains(&index) => {}
                 Anchor::Start => self.schedule(event.at.low, Due::Event(index)),
                 Anchor::After { nth, .. } => self.anchored.push((index, nth)),
             }
@@ -190,8 +210,11 @@ impl<'a> Driver<'a> {
             }
             self.turn()?;
             for host in self.all_hosts() {
-                if self.logs[usize::from(host.0)].follow(host, self.follower.at(self.rack.now())) {
-                    self.state(host).is_disturbed = true;
+                let follower = self.follower.at(self.rack.now());
+                let news = self.logs[usize::from(host.0)].follow(host, self.trial, follower);
+                self.state(host).is_disturbed |= news.has_lost;
+                for renewal in news.renewals {
+                    self.on_renewal(host, renewal)?;
                 }
                 self.check_speed(host)?;
             }
@@ -219,6 +242,7 @@ impl<'a> Driver<'a> {
                 let job = state.running.take_if(|(it, _)| *it == ticket);
                 job.map_or(Ok(()), |(_, job)| self.on_job_ended(host, job, is_done, &output))
             }
+            Message::Report { what, name } if what == "due" => self.on_renewal_due(&name),
             Message::Report { what, name } => self.on_report(host, &what, &name),
             Message::Reset if self.state(host).is_on => {
                 self.on_down(host, true, Some(self.trial.scenario.workload.reboot.low))

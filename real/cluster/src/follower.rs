@@ -1,7 +1,7 @@
 //! Computes an [`Observation`], in the same way from the reports of emulated hosts and from the events of the simulator.
 
 use crate::SECOND;
-use crate::observation::{Ended, Lost, Mishap, Observation, Reset, Subject, Use};
+use crate::observation::{Ended, Hit, Lost, Mishap, Observation, Reset, Subject, Use};
 use lease_core::api::Mode;
 use model::Setup;
 use model::lvm::{LvmCommand, LvmVerb};
@@ -138,6 +138,12 @@ impl<'a> Follower<'a> {
         hold.has_failed_write = true;
         self.disturbed.insert((resource, hold.place));
         self.observation.failed_writes.push(self.mishap(host, resource));
+    }
+
+    /// Notes an aimed fault, with the time since the host's last renewal.
+    pub(crate) fn is_hit(&mut self, host: Host, fault: &str, age: Option<u64>) {
+        let age = age.map(|age| (age + SECOND / 2) / SECOND);
+        self.observation.hits.push(Hit { host: self.label(host), fault: fault.to_owned(), at: self.now / SECOND, age });
     }
 
     pub(crate) fn lockspace_named(&self, name: &str) -> Option<LockspaceIx> {

@@ -3,9 +3,12 @@
 use crate::SECOND;
 use crate::observation::{Mishap, Observation};
 use crate::record::Record;
+use crate::trial::Trial;
 use model::setup::{Host, HostSet};
-use scenarios::Scenario;
 use std::collections::BTreeSet;
+
+/// The pause of `guest/writer`. A measured downtime may include it.
+const WRITE_PAUSE: u64 = 3 * SECOND;
 
 /// Returns a clause for each kind of harm, the worst first.
 pub(crate) fn all(record: &Record, is_plain: bool) -> Vec<String> {
@@ -34,7 +37,8 @@ pub(crate) fn all(record: &Record, is_plain: bool) -> Vec<String> {
 }
 
 /// Returns a clause for each limit of `never` and `max_downtime` that the run has broken.
-pub(crate) fn forbidden(scenario: &Scenario, observation: &Observation) -> Vec<String> {
+pub(crate) fn forbidden(trial: &Trial, observation: &Observation) -> Vec<String> {
+    let scenario = &trial.scenario;
     let limits = scenario.forbidden();
     let mut broken = Vec::new();
     let is_among = |allowed: HostSet, label: &str| {
@@ -54,12 +58,12 @@ pub(crate) fn forbidden(scenario: &Scenario, observation: &Observation) -> Vec<S
     if limits.reset || limits.kill && has_reset_a_user {
         broken.extend(resets(observation, as_in_json));
     }
-    if limits.failed_write {
+    if trial.forbids_failed_writes {
         broken.extend(on_hosts("writes failed", &forbidden.failed_writes, as_in_json));
     }
     for subject in &observation.subjects {
         if let (Some(downtime), Some(most)) = (subject.downtime, limits.downtime_micros_max)
-            && downtime * SECOND > most
+            && downtime * SECOND > most + WRITE_PAUSE
         {
             broken.push(format!("no host wrote to {} for {downtime} s", subject.name));
         }

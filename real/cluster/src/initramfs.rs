@@ -50,7 +50,7 @@ macro_rules! files {
     ($folder:literal: $($name:literal)*) => { &[$(($name, include_str!(concat!($folder, $name)))),*] };
 }
 
-const SCRIPTS: &[(&str, &str)] = files!("../guest/": "agent" "attach" "collect" "forget-keys" "holder" "init" "outputs" "serve" "serve-files" "tend" "vgchange" "volumes" "writer");
+const SCRIPTS: &[(&str, &str)] = files!("../guest/": "agent" "attach" "await" "collect" "forget-keys" "holder" "init" "outputs" "serve" "serve-files" "tend" "vgchange" "volumes" "writer");
 const SETTINGS: &[(&str, &str)] = files!("../guest/etc/":
     "group" "passwd" "iscsi/iscsid.conf" "lvm/lvm.conf" "systemd/journald.conf"
     "systemd/system/agent.service" "systemd/system/basic.target" "systemd/system/lab.target"

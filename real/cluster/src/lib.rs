@@ -6,10 +6,11 @@
 //!
 //! ```text
 //! packages -> image -> guest, switch -> rack -> drive --+
-//!                                                       +-> follower -> observation -> comparison, harm
-//! repeatable -> trial ------------------> predict ------+
+//!                                                       +-> follower -> observation -> comparison, harm, margin
+//! repeatable -> trial, aim -------------> predict ------+
 //! ```
 
+mod aim;
 mod clients;
 mod commands;
 mod comparison;
@@ -20,15 +21,18 @@ mod guest;
 mod harm;
 mod image;
 mod initramfs;
+mod margin;
 mod moments;
 mod observation;
 mod packages;
 mod predict;
 mod rack;
 mod record;
+mod remarks;
 mod repeatable;
 mod session;
 mod stand_ins;
+mod storage;
 mod switch;
 mod trial;
 
@@ -36,6 +40,7 @@ pub use comparison::{Comparison, Conclusion, Row};
 pub use delays::{Access, DelaySample, Loss};
 pub use drive::run;
 pub use image::{Image, Releases};
+pub use margin::{Limit, Margin};
 pub use observation::{Observation, moment};
 pub use packages::Suite;
 pub use record::{ProcedureRun, Record};

@@ -19,6 +19,20 @@ pub struct Observation {
     pub(crate) failed_writes: Vec<Mishap>,
     /// The commands that only a script gives, in the order of their ends.
     pub(crate) commands: Vec<Ended>,
+    /// The aimed faults, in the order of time.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) hits: Vec<Hit>,
+}
+
+/// A fault that was aimed at a moment of its host's renewal period.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct Hit {
+    pub(crate) host: String,
+    /// The verb of its event.
+    pub(crate) fault: String,
+    pub(crate) at: u64,
+    /// The seconds since the host's last renewal. `None`: the host had stopped renewing.
+    pub(crate) age: Option<u64>,
 }
 
 /// A volume, or a plain lease with its data.
@@ -84,7 +98,7 @@ impl Observation {
         self.subjects.iter().filter_map(|subject| subject.two_owners).min().map(|at| at * SECOND)
     }
 
-    /// Returns a line for each use of a subject and for each harm, in the order of time.
+    /// Returns a line for each use of a subject, each aimed fault and each harm, in the order of time.
     pub fn lines(&self) -> Vec<String> {
         let at = |second: u64| moment(second * SECOND);
         let uses = self.subjects.iter().flat_map(|subject| subject.uses.iter().map(move |it| (&subject.name, it)));
@@ -97,6 +111,14 @@ impl Observation {
         });
         let resets = self.resets.iter().map(|reset| (reset.at, format!("The watchdog resets {}.", reset.host)));
         let mut lines: Vec<_> = uses.chain(resets).collect();
+        for Hit { host, fault, at, age } in &self.hits {
+            let moment = match age {
+                Some(0) => "just after a renewal".to_owned(),
+                Some(age) => format!("{age} s after a renewal"),
+                None => "which has stopped renewing".to_owned(),
+            };
+            lines.push((*at, format!("The {fault} hits {host}, {moment}.")));
+        }
         for Lost { host, lockspace, at } in &self.lost {
             lines.extend(at.map(|at| (at, format!("{host} loses the lockspace {lockspace}."))));
         }

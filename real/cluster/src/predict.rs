@@ -1,5 +1,6 @@
 //! The simulator's side of a trial.
 
+use crate::aim;
 use crate::follower::Follower;
 use crate::observation::Observation;
 use crate::trial::Trial;
@@ -17,8 +18,14 @@ impl Trial {
 
     /// Runs the trial in the simulator. No violation ends the run, as none ends that of the cluster.
     pub fn simulate(&self, seed: u64) -> Observation {
-        let case = Case { blind: true, ..Case::new(&self.scenario, self.profile, seed) };
-        let mut observer = Observer::new(&case.setup, &self.scenario);
+        let (scenario, hits) = aim::place(&self.scenario, &self.aims, self.profile, seed);
+        let case = Case { blind: true, ..Case::new(&scenario, self.profile, seed) };
+        let mut observer = Observer::new(&case.setup, &scenario);
+        let mut hits: Vec<_> = self.aims.iter().zip(hits).collect();
+        hits.sort_by_key(|(_, hit)| hit.at);
+        for (aim, hit) in hits {
+            observer.follower.at(hit.at).is_hit(aim.host, scenario.script[aim.fault].word, hit.age);
+        }
         RunRequest::of(&case).sink(&mut observer).run();
         observer.follower.at(self.duration());
         observer.follower.end()
@@ -32,8 +39,26 @@ pub(crate) struct Observer<'a> {
     /// When the cluster stops. A simulated run with limits on harm may last longer.
     end: u64,
     holders: Holders,
-    /// The lockspaces by the numbers that each daemon has given them.
-    lockspaces: BTreeMap<(Host, LsId), LockspaceIx>,
+    lockspaces: Lockspaces,
+}
+
+/// The lockspaces by the numbers that each daemon has given them.
+#[derive(Default)]
+pub(crate) struct Lockspaces(BTreeMap<(Host, LsId), LockspaceIx>);
+
+impl Lockspaces {
+    pub(crate) fn follow(&mut self, event: &Event, setup: &Setup) {
+        if let Event::ReadIssued { host, task: Task::Lockspace(id), disk, offset, .. } = *event
+            && let Some(lockspace) = setup.lockspace_at(disk, offset)
+        {
+            self.0.insert((host, id), lockspace);
+        }
+    }
+
+    /// Returns a lockspace that the host has begun to read.
+    pub(crate) fn get(&self, host: Host, id: LsId) -> LockspaceIx {
+        self.0[&(host, id)]
+    }
 }
 
 impl<'a> Observer<'a> {
@@ -43,7 +68,7 @@ impl<'a> Observer<'a> {
             setup,
             end: scenario.run.duration.low,
             holders: Holders::default(),
-            lockspaces: BTreeMap::new(),
+            lockspaces: Lockspaces::default(),
         }
     }
 }
@@ -62,14 +87,10 @@ impl Sink for Observer<'_> {
                 follower.at(now).kills_user(change.holder.host, resource);
             }
         }
+        self.lockspaces.follow(event, self.setup);
         match *event {
-            Event::ReadIssued { host, task: Task::Lockspace(id), disk, offset, .. } => {
-                if let Some(lockspace) = self.setup.lockspace_at(disk, offset) {
-                    self.lockspaces.insert((host, id), lockspace);
-                }
-            }
             Event::Engine { host, event: EngineEvent::Killing { lockspace, failed: true } } => {
-                follower.at(now).loses_lockspace(host, self.lockspaces[&(host, lockspace)]);
+                follower.at(now).loses_lockspace(host, self.lockspaces.get(host, lockspace));
             }
             Event::VolumeWrite { host, lock, stage: WriteStage::Failed, .. } => {
                 follower.at(now).failed_to_write(host, lock);

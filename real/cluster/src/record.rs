@@ -1,6 +1,7 @@
 //! The stored result of one run of the cluster. It has nothing of the simulator, so a later model is judged by it, too.
 
 use crate::image::Releases;
+use crate::margin::Margin;
 use crate::observation::Observation;
 use crate::packages::Suite;
 use serde::{Deserialize, Serialize};
@@ -20,6 +21,9 @@ pub struct Record {
     pub seed: u64,
     /// The digest of the trial.
     pub trial: String,
+    /// Whether the trial was made with aims and failovers, where its scenario calls for them. Up to 0.9.0, none was.
+    #[serde(default)]
+    pub(crate) aims_and_failovers: bool,
     /// Whose packages the guests had.
     pub suite: Suite,
     /// Whether files of the user lay over the packages.
@@ -32,6 +36,9 @@ pub struct Record {
     pub procedures: Vec<ProcedureRun>,
     /// What the hosts did.
     pub observation: Observation,
+    /// What the hosts had to spare before a kill and a reset. It is measured only for a user's file with limits.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) margins: Vec<Margin>,
 }
 
 /// One host's run of a procedure.
@@ -66,12 +73,14 @@ impl Record {
             scenario: trial.scenario.name.clone(),
             seed: trial.seed,
             trial: trial.digest(),
+            aims_and_failovers: trial.aims_and_failovers,
             suite: image.suite,
             overlay: image.has_overlay,
             releases: image.releases.clone(),
             undecided: None,
             procedures: Vec::new(),
             observation: Observation::default(),
+            margins: Vec::new(),
         }
     }
 }

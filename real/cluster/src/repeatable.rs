@@ -1,11 +1,11 @@
 //! Says which scenarios emulated hosts can run.
 
-use crate::SECOND;
+use crate::{SECOND, stand_ins, storage};
 use explain::procedures;
 use lease_core::format::Geometry;
 use model::action::Part;
 use model::setup::Device;
-use scenarios::{Anchor, Command, Fault, HostPlan, Moment, Range, Scenario, ScriptedEvent, StorageKind};
+use scenarios::{Anchor, Command, Fault, HostPlan, Moment, Range, Scenario, ScriptedEvent, StorageKind, VmCommand};
 use sim_disk::PathState;
 
 const HOSTS_MAX: usize = 8;
@@ -47,9 +47,13 @@ pub fn check(scenario: &Scenario) -> Result<(), String> {
         return Err(format!("{file}:{line}: procedure: expected one of {all}, found \"{name}\""));
     }
     let found = unrepeatable_fault(scenario).or_else(|| unrepeatable_setting(scenario));
-    found.map_or(Ok(()), |what| {
-        Err(format!("{file}: expected a scenario that emulated hosts can reproduce, found {what}"))
-    })
+    if let Some(what) = found {
+        return Err(format!("{file}: expected a scenario that emulated hosts can reproduce, found {what}"));
+    }
+    if !scenario.vms.is_empty() {
+        stand_ins::replace_vms(scenario)?;
+    }
+    Ok(())
 }
 
 fn unrepeatable_event(scenario: &Scenario, event: &ScriptedEvent) -> Option<String> {
@@ -68,6 +72,10 @@ fn unrepeatable_event(scenario: &Scenario, event: &ScriptedEvent) -> Option<Stri
         Command::Stall(Part::Daemon | Part::Wdmd) | Command::Resume(Part::Daemon | Part::Wdmd) => None,
         Command::Spawn(_) | Command::Acquire(..) | Command::Release(..) | Command::Exit(_) => None,
         Command::Fault(fault) if FAULTS.contains(fault) => None,
+        Command::Vm(VmCommand::Start(_)) if stand_ins::can_start_after(event.anchor) => None,
+        Command::Vm(VmCommand::Start(_)) => Some(format!("`{word}` after another moment than down or up. Use `at`")),
+        Command::Vm(command) if command.needs_manager() => Some(format!("`{word}`. They have no manager")),
+        Command::Vm(_) => Some(format!("`{word}`. They run no VM, only a program that holds its lease")),
         Command::Cut(..) => Some(format!("`{word}` with another state than hung")),
         Command::Stall(_) | Command::Resume(_) => Some(format!("`{word}` of another part than daemon or wdmd")),
         _ => Some(format!("`{word}`")),
@@ -120,6 +128,7 @@ fn unrepeatable_setting(scenario: &Scenario) -> Option<String> {
         (crate::commands::disks_of(scenario).len() > DISKS_MAX, "a need for more than 16 disks"),
         (mounts == 0 && storages.iter().any(|it| it.kind == StorageKind::Nfs), "NFS without `timeo` and `retrans`"),
         ((0..storages.len()).any(|it| scenario.server(it).is_some()), "`served_by`"),
+        (!storage::has_one_set_of_timers(scenario), "storages that differ in `polling_interval` or `fast_io_fail_tmo`"),
         (!has_plain_mounts(scenario), "`server` or `io`"),
         (mounts > 0 && mounts < storages.len(), "a storage with mount options beside one without"),
         (
@@ -155,7 +164,7 @@ fn unrepeatable_setting(scenario: &Scenario) -> Option<String> {
 /// Judges the mounts as the stand-ins of the VMs will have them.
 fn has_plain_mounts(scenario: &Scenario) -> bool {
     let has_stand_ins = !scenario.vms.is_empty() && scenario.vms.iter().all(|vm| vm.lease.is_some());
-    let replaced = has_stand_ins.then(|| crate::stand_ins::replace_vms(scenario).ok()).flatten();
+    let replaced = has_stand_ins.then(|| stand_ins::replace_vms(scenario).ok()).flatten();
     let scenario = replaced.as_ref().unwrap_or(scenario);
     (0..scenario.storages.len()).all(|it| scenario.mount(it).is_none_or(|it| it.is_plain()))
 }

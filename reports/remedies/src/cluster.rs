@@ -291,7 +291,9 @@ impl Unmet {
                 Experiment::owning(experiment.scenario().to_measure_downtime(OVERTIME).ok()?, experiment.profile());
             let judgement = longer.judge((gate.seeds)(&experiment), gate.runner);
             // Other seeds may take a little longer.
-            let seconds = (judgement.total_downtime_micros_max.div_ceil(1_000_000) + 5).next_multiple_of(10);
+            let seconds = (judgement.total_downtime_micros_max + scenarios::hard_cases::SPREAD)
+                .div_ceil(1_000_000)
+                .next_multiple_of(10);
             judgement.ruling().is_green().then_some(seconds)
         };
         let experiment = search.runs.experiment(change, file).filter(|_| symptom == Some(Symptom::ForbiddenDowntime));

@@ -3,9 +3,11 @@
 use super::facts::Kind;
 use super::{Account, Advice, Names, SECOND, State, lvm};
 use model::history::Property;
+use scenarios::delays::PathTimers;
+use scenarios::moments::{is_cut, length_of_cut};
 use scenarios::timeouts::io_timeouts;
 use scenarios::{Case, ProfileName, Scenario, StorageKind, Verdict};
-use tune::advice::surviving_io_timeout;
+use tune::advice::covering_io_timeout;
 
 /// An outage this long is no failover of a storage, and nothing for which one would choose timeouts.
 const OUTAGE_MAX: u64 = 300 * SECOND;
@@ -78,20 +80,10 @@ fn against_outage(case: &Case<'_>, account: &Account) -> Option<Advice> {
 
 /// Whether the scenario already has settings such as `tune` recommends for an outage of so many microseconds.
 fn has_settings_for(scenario: &Scenario, outage: u64) -> bool {
-    let keeps_leases = io_timeouts(scenario).low >= surviving_io_timeout(outage.div_ceil(SECOND));
+    let keeps_leases = io_timeouts(scenario).low >= covering_io_timeout(outage.div_ceil(SECOND));
     let waits =
         scenario.storages.iter().all(|storage| storage.kind != StorageKind::Hard && storage.gives_up.low >= outage);
     keeps_leases && waits
-}
-
-/// Returns the longest time that a host of the scenario needs to use a storage that is back, in microseconds.
-#[doc(hidden)]
-pub fn longest_reconnect(scenario: &Scenario) -> u64 {
-    (0..scenario.storages.len())
-        .filter_map(|storage| scenario.reconnect(storage))
-        .map(|time| time.high)
-        .max()
-        .unwrap_or(0)
 }
 
 /// Returns the command that tunes the scenario's cluster for an outage that its hosts see for so many seconds.
@@ -102,12 +94,17 @@ pub fn tune_command(scenario: &Scenario, seen: u64) -> String {
         return format!("leaselab tune{lvm} --length {seen}s{}", short_watchdog_option(scenario));
     };
     // For a stated cluster, `tune` adds the time to reconnect itself.
-    let reconnect = longest_reconnect(scenario).div_ceil(SECOND);
-    let length = seen.saturating_sub(reconnect).max(1);
-    let of_mount = scenario.mount(0).map(|mount| mount.reconnect().high.div_ceil(SECOND));
-    let usual = site.storage.usual_reconnect_seconds().map(u64::from).or(of_mount);
-    let is_stated = usual != Some(reconnect);
-    let reconnect = if is_stated { format!(" --reconnect {reconnect}s") } else { String::new() };
+    let usual = site.storage.reconnection(PathTimers::USUAL);
+    let all = (0..scenario.storages.len()).filter_map(|storage| scenario.reconnection(storage));
+    let own = all.max_by_key(|it| it.longest().high).unwrap_or(usual);
+    // On NFS, hosts see outages of many lengths for the same time, and that of the script is meant.
+    let cuts = scenario.script.iter().filter(|event| is_cut(&event.command));
+    let mut lengths = cuts.filter_map(|cut| Some(length_of_cut(scenario, cut)?.high.div_ceil(SECOND)));
+    let scripted = lengths.find(|length| length + own.after(length * SECOND).high.div_ceil(SECOND) == seen);
+    let length = scripted.unwrap_or_else(|| own.outage_within(seen)).max(1);
+    let seconds = own.after(length * SECOND).high.div_ceil(SECOND);
+    let is_usual = seconds == usual.after(length * SECOND).high.div_ceil(SECOND);
+    let reconnect = if is_usual { String::new() } else { format!(" --reconnect {seconds}s") };
     let watchdog = if site.profile == ProfileName::Sanlock51 { short_watchdog_option(scenario) } else { String::new() };
     format!("leaselab tune --length {length}s {}{reconnect}{watchdog}", site.options())
 }

@@ -8,7 +8,6 @@ mod tables;
 pub use point::{Badness, Curve, Point, PointRuns, Standing};
 
 use super::Comparison;
-use crate::account::longest_reconnect;
 use point::CURVES;
 use scenarios::{Scenario, moments};
 use serde::Serialize;
@@ -53,7 +52,7 @@ impl SweptFile {
     /// `comparison` has a column for each good point, because only those values are candidates.
     pub fn new(scenario: &Scenario, comparison: &Comparison) -> SweptFile {
         let one_moment = moments::why_only_one(scenario).map(|why| format!("Only one fault timing was tested: {why}."));
-        let lacks_reconnect = tune::scripted::has_outage(scenario) && longest_reconnect(scenario) == 0;
+        let lacks_reconnect = tune::scripted::has_outage(scenario) && !tune::scripted::has_reconnect(scenario);
         let reconnect = lacks_reconnect
             .then(|| "The length of the outage includes the time to reconnect, such as an iSCSI login.".to_owned());
         let warnings =

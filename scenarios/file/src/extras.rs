@@ -5,6 +5,7 @@ use crate::accepted::Accepted;
 use crate::error_policy::ErrorPolicy;
 use crate::forbidden::Forbidden;
 use crate::mount::Mount;
+use crate::packed::{PackedMultipath, PackedRange};
 use crate::profile::ProfileName;
 use crate::random::Range;
 use crate::site::SiteTable;
@@ -57,8 +58,9 @@ pub struct Extras {
     pub(crate) unnamed_hosts: HostSet,
     /// What the file does not rely on, because it states the key that decides it.
     pub(crate) stated: Stated,
-    /// How long a host needs to use each storage again when it is back. `None`: no time.
-    pub reconnects: ByIndex<Range, DISKS_MAX>,
+    /// The key `reconnect` of each storage that states it.
+    pub(crate) reconnects: ByIndex<PackedRange, DISKS_MAX>,
+    pub(crate) multipaths: ByIndex<PackedMultipath, DISKS_MAX>,
     pub mounts: ByIndex<Mount, DISKS_MAX>,
     /// The host that serves each storage.
     pub servers: ByIndex<Host, DISKS_MAX>,

@@ -46,10 +46,16 @@ pub fn cuts_off(command: &Command, storage: usize) -> bool {
 /// Returns how long a host lacks its storage in a cut: the [`length_of_cut`], and then the time to reconnect. All advice
 /// takes this for the length of an outage.
 pub fn length_of_outage(scenario: &Scenario, cut: &ScriptedEvent) -> Option<Range> {
-    let storages = (0..scenario.storages.len()).filter(|storage| cuts_off(&cut.command, *storage));
-    let reconnect = storages.filter_map(|storage| scenario.reconnect(storage)).max_by_key(|time| time.high);
-    let (lasts, reconnect) = (length_of_cut(scenario, cut)?, reconnect.unwrap_or(Range::exactly(0)));
+    let lasts = length_of_cut(scenario, cut)?;
+    let reconnect = time_to_reconnect(scenario, lasts.high, |storage| cuts_off(&cut.command, storage));
     Some(Range::new(lasts.low + reconnect.low, lasts.high + reconnect.high))
+}
+
+/// Returns the time to reconnect after a cut of so many microseconds, for the slowest of the storages that it concerns.
+pub fn time_to_reconnect(scenario: &Scenario, cut: u64, concerns: impl Fn(usize) -> bool) -> Range {
+    let storages = (0..scenario.storages.len()).filter(|storage| concerns(*storage));
+    let times = storages.filter_map(|storage| scenario.reconnection(storage)).map(|it| it.after(cut));
+    times.max_by_key(|time| time.high).unwrap_or(Range::exactly(0))
 }
 
 /// Whether an event takes the storage with the leases away from a host, at a time of its own. A cut that the scenario
@@ -83,6 +89,21 @@ pub(crate) fn moving_faults(scenario: &Scenario) -> impl Iterator<Item = &Script
     let is_limited_fault =
         move |event: &ScriptedEvent| has_limits && event.command.fault().is_some() && has_own_time(event);
     scenario.script.iter().filter(move |event| is_outage(scenario, event) || is_limited_fault(event))
+}
+
+/// Returns the indices of the faults that may come at any moment between two renewals, because their own range is that
+/// wide, or because they can be moved.
+pub(crate) fn aimable_faults(scenario: &Scenario) -> Vec<usize> {
+    let can_move = obstacle(scenario).is_none();
+    let period = period_micros(scenario);
+    let mut indices = Vec::new();
+    for (index, event) in scenario.script.iter().enumerate() {
+        let has_room = can_move || event.at.high - event.at.low >= period;
+        if has_room && moving_faults(scenario).any(|fault| std::ptr::eq(fault, event)) {
+            indices.push(index);
+        }
+    }
+    indices
 }
 
 /// Returns the events that may end a fault.
@@ -187,5 +208,25 @@ pub fn delayed(scenario: &Scenario, micros: u64) -> Scenario {
         (event.at, most) = (later(event.at, series), most.max(series));
     }
     moved.run.duration = later(scenario.run.duration, most);
+    moved
+}
+
+/// Returns the scenario in which the fault with this index comes so many microseconds after its anchor. If that is later
+/// than its range allows, its series of faults, the later events and the end of the run move with it.
+pub fn with_event_at(scenario: &Scenario, index: usize, micros: u64) -> Scenario {
+    let aimed = &scenario.script[index];
+    let excess = micros.saturating_sub(aimed.at.high);
+    let later = |time: Range| Range::new((time.low + excess).min(LONGEST), (time.high + excess).min(LONGEST));
+    let mut faults = moving_faults(scenario).collect::<Vec<_>>();
+    faults.sort_by_key(|fault| fault.at.low);
+    let series_of = |event: &ScriptedEvent| series_up_to(scenario, &faults, event, period_micros(scenario));
+    let mut moved = scenario.clone();
+    for event in &mut moved.script {
+        if event.anchor == aimed.anchor && series_of(event) >= series_of(aimed) {
+            event.at = later(event.at);
+        }
+    }
+    moved.script[index].at = Range::exactly(micros);
+    moved.run.duration = later(scenario.run.duration);
     moved
 }

@@ -2,6 +2,7 @@
 //!
 //! The times were measured with Linux 6.1 on emulated hosts: see `real/cluster/measurements/README.md`.
 
+use crate::delays::Reconnect;
 use crate::random::Range;
 use crate::reader::{BadScenario, Reader};
 use std::fmt;
@@ -88,9 +89,12 @@ impl Mount {
         Some(connected.next_multiple_of(timeout).max(timeout))
     }
 
-    /// Returns how long a host needs to use a server in its own subnet again.
-    pub fn reconnect(self) -> Range {
-        Range::secs(0, 10)
+    pub(crate) fn reconnection(self) -> Reconnect {
+        match self.server {
+            Server::Unreachable if self.is_version_4 => Reconnect::Nfs4,
+            Server::Unreachable => Reconnect::Nfs3,
+            Server::Hangs | Server::Restarts => Reconnect::NfsWithoutLoss,
+        }
     }
 
     /// Whether a VM can be killed while its writes wait. The kernel keeps them, so they can land after its end.

@@ -10,12 +10,12 @@
 //! A method that *reads* a key removes it from the unread keys. If such a method returns an `Option`, `None` means that
 //! the key is missing. `at` is always a byte offset in the file. A *remark* is a warning about a line that is valid.
 
+use crate::delays::Retries;
 use crate::durations::{DURATION, DurationError, parse_duration};
 use crate::faults::current_name;
 use crate::language::{self, Kind, Row, Verb};
 use crate::nearest::{hint_for_guess, nearest};
 use crate::random::{Range, Signed};
-use crate::retries::{self, Retries};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -630,7 +630,7 @@ impl<'a> Reader<'a> {
 
     /// Reads multipath's `no_path_retry`.
     pub(crate) fn retries(&mut self) -> Read<Option<Located<Retries>>> {
-        let key = retries::KEY;
+        let key = Retries::KEY;
         let Some((_, value)) = self.take(key) else { return Ok(None) };
         let at = value.span().start;
         let parsed = match value.get_ref() {
@@ -638,7 +638,7 @@ impl<'a> Reader<'a> {
             DeValue::Integer(integer) if integer.radix() == 10 => Retries::parse(&integer.as_str().replace('_', "")),
             _ => None,
         };
-        let value = parsed.ok_or_else(|| self.error(at, key, retries::VALUES, describe_value(value.get_ref())))?;
+        let value = parsed.ok_or_else(|| self.error(at, key, Retries::VALUES, describe_value(value.get_ref())))?;
         Ok(Some(Located { value, at }))
     }
 

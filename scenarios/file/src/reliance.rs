@@ -36,6 +36,8 @@ pub enum Reliance {
     WaitForStart,
     /// The watchdog has reset a host with sanlock 3.8.5.
     Watchdog,
+    /// A host has used a storage as soon as that was back.
+    InstantReconnect,
 }
 
 impl Reliance {
@@ -61,6 +63,7 @@ impl Reliance {
             FenceWithoutDump => is_ovirt && !stated.kdump && has_limits(),
             WaitForStart => is_ovirt && !stated.unanswered_start,
             Watchdog => matches!(extras.site.product, Some(Product::Lvm | Product::Libvirt)) && !stated.use_watchdog,
+            InstantReconnect => extras.site.storage.is_some() && scenario.incident.is_none() && has_limits(),
             PauseOnError => is_plain_libvirt,
         }
     }

@@ -9,10 +9,12 @@ use crate::behaviours::Behaviours;
 use crate::check::CheckPlan;
 use crate::cluster::{HostPlan, IndexPlan, LockspacePlan, ResourcePlan};
 use crate::commands::{AdminCommand, ClientCommand};
+use crate::delays::{Multipath, PathTimers, Reconnect};
 use crate::extras::Extras;
 use crate::faults::{Fault, FaultWish, Mix, PerFault};
 use crate::incident::{IncidentClock, LoggedOutage};
 use crate::lvm::{LvmOrder, LvmPlan};
+use crate::packed::{PackedMultipath, PackedRange};
 use crate::pool::{HostedCommand, HostedPlan, PoolCommand, PoolPlan};
 use crate::profile::ProfileName;
 use crate::random::{Range, Signed};
@@ -563,11 +565,40 @@ impl Scenario {
         extras_of(self).mounts.get(storage)
     }
 
-    /// Returns how long a host needs to use a storage again after a cut. `None`: no time.
+    /// Returns multipath's settings for a storage. `None`: the file states none, or its `fails_after` wins.
     #[doc(hidden)]
-    #[inline]
+    pub fn multipath(&self, storage: usize) -> Option<Multipath> {
+        extras_of(self).multipaths.get(storage)?.settings()
+    }
+
+    /// Returns multipath's timers for a storage. `None`: the file states no setting of multipath.
+    #[doc(hidden)]
+    pub fn path_timers(&self, storage: usize) -> Option<PathTimers> {
+        extras_of(self).multipaths.get(storage).map(PackedMultipath::timers)
+    }
+
+    /// Returns what decides how long a host needs to use a storage again after a cut. `None`: the file states neither
+    /// that time nor the settings from which it follows, so it takes none.
+    #[doc(hidden)]
+    pub fn reconnection(&self, storage: usize) -> Option<Reconnect> {
+        let extras = extras_of(self);
+        match (extras.reconnects.get(storage), self.path_timers(storage), self.mount(storage)) {
+            (Some(time), ..) => Some(Reconnect::Stated(time.range())),
+            // The outages of an incident are those that its hosts have seen.
+            (None, ..) if self.incident.is_some() => None,
+            (None, Some(timers), _) if extras.site.storage == Some(Transport::FibreChannel) => {
+                Some(Reconnect::FibreChannel(timers))
+            }
+            (None, Some(timers), _) => Some(Reconnect::Iscsi(timers)),
+            (None, None, Some(mount)) => Some(mount.reconnection()),
+            (None, None, None) => None,
+        }
+    }
+
+    /// Returns how long a host needs to use a storage again after any cut. `None`: no time.
+    #[doc(hidden)]
     pub fn reconnect(&self, storage: usize) -> Option<Range> {
-        extras_of(self).reconnects.get(storage)
+        self.reconnection(storage).map(Reconnect::longest).filter(|time| time.high > 0)
     }
 
     /// Returns the host that serves a storage. `None`: no host does, or nothing uses the storage.
@@ -596,10 +627,16 @@ impl Scenario {
             || lockspaces.any(|(index, _)| may_need_any || is_needed(index))
     }
 
-    /// Changes what [`Scenario::reconnect`] returns, but not the text.
+    /// Gives a storage these settings of multipath, but does not change the text.
+    #[doc(hidden)]
+    pub fn set_multipath(&mut self, storage: usize, multipath: Multipath) {
+        crate::vms::set_multipath(&mut self.storages[storage], &mut self.manager.settings.extras, storage, multipath);
+    }
+
+    /// States or removes the key `reconnect` of a storage, but does not change the text.
     #[doc(hidden)]
     pub fn set_reconnect(&mut self, storage: usize, time: Option<Range>) {
-        self.manager.settings.extras.reconnects.set(storage, time);
+        self.manager.settings.extras.reconnects.set(storage, time.map(PackedRange::new));
     }
 
     /// Returns the io_timeout of a lockspace, in seconds. `None`: it has that of each host.

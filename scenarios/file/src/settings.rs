@@ -1,8 +1,8 @@
 //! Gives a scenario other settings or behaviours. They are written into the text of its file, which is then read again,
 //! so they are checked like the values of any file.
 //!
-//! A *setting* is a key of the hosts, the lockspaces, the volume groups the VMs or their manager, or multipath's
-//! `no_path_retry`, a mount option of NFS, `reconnect`, `outage`, `outage_delay`, or a latency or a fault.
+//! A *setting* is a key of the hosts, the lockspaces, the volume groups the VMs or their manager, a key of
+//! multipath, a mount option of NFS, `reconnect`, `outage`, `outage_delay`, or a latency or a fault.
 
 pub mod delay;
 mod faults;
@@ -14,22 +14,23 @@ mod vms;
 mod watchdog;
 
 use crate::behaviours::Behaviours;
+use crate::delays::Retries;
 use crate::faults::Fault;
 use crate::language::keys;
 use crate::moments::LENGTH_KEY;
+use crate::multipath;
 use crate::nearest::{hint_for_guess, nearest};
 use crate::origin::with_text;
 use crate::profile::ProfileName;
 use crate::reader::MistakeKind;
 use crate::released::translated;
-use crate::retries::{self, Retries};
 use crate::scenario::Scenario;
 use crate::timeouts::timeouts;
 use std::fmt;
 use std::str::FromStr;
 use toml::{Table, Value};
 
-/// The settings of hosts. All others, except those of lockspaces and `no_path_retry`, are keys of `[manager]`.
+/// The settings of hosts. All others, except those of lockspaces and storages, are keys of `[manager]`.
 const OF_HOSTS: [&str; 4] = ["io_timeout", "watchdog", "kill_grace", "our_host_name"];
 /// The settings of lockspaces, which choose the kind of lease.
 const OF_LOCKSPACES: [&str; 2] = ["leases", "timeout"];
@@ -70,7 +71,7 @@ fn key_of(name: &str) -> &str {
 
 /// Returns the setting that an unknown `key` is a misspelling of.
 fn respelled(key: &str) -> Option<&'static str> {
-    let own = [&OF_HOSTS[..], &OF_LOCKSPACES, &[retries::KEY], &storage::KEYS, &vms::KEYS, &lvm::OF_GROUPS].concat();
+    let own = [&OF_HOSTS[..], &OF_LOCKSPACES, &multipath::KEYS, &storage::KEYS, &vms::KEYS, &lvm::OF_GROUPS].concat();
     if own.contains(&key) || faults::is_key(key) || key == "lvm" {
         return None;
     }
@@ -246,6 +247,7 @@ impl Scenario {
         }
         let mut file = self.table()?;
         let known = [&OF_HOSTS[..], &OF_LOCKSPACES].concat().join(", ");
+        let has_writers = !self.vms.is_empty() || !self.lvm.is_empty();
         for (name, text) in &settings.0 {
             let key = key_of(name);
             if let Some(hint) = hint_for_guess(key) {
@@ -273,14 +275,14 @@ impl Scenario {
                 // A key of a single host would override that of `[cluster]`.
                 tables_mut(&mut file, "host").for_each(|host| drop(host.remove(key)));
                 table_mut(&mut file, "cluster").insert(key.to_owned(), value);
+            } else if multipath::KEYS.contains(&key) && (purpose == Purpose::Verdict || has_writers) {
+                set_multipath(&mut file, key, text)?;
             } else if key == "present" && !self.lvm.is_empty() {
                 table_mut(&mut file, "manager").insert(key.to_owned(), value);
             } else if !self.lvm.is_empty() {
                 lvm::set(&mut file, key, text, value)?;
             } else if OF_LOCKSPACES.contains(&key) {
                 set_kind(&mut file, key, &value);
-            } else if key == retries::KEY && (purpose == Purpose::Verdict || !self.vms.is_empty()) {
-                set_retries(&mut file, text)?;
             } else if self.vms.is_empty() {
                 return Err(format!(
                     "expected latency, a fault or one of {known} for a scenario without [[vm]], found {key:?}"
@@ -306,8 +308,8 @@ impl Scenario {
         let changed = parse(&file).map_err(|bad| match bad.kind {
             // An unknown key was taken for one of `[manager]`, so the error lists only the keys of that table.
             MistakeKind::UnknownKey if !settings.0.iter().all(|(key, _)| faults::is_key(key)) => {
-                let others = [&storage::KEYS[..], &vms::KEYS].concat().join(", ");
-                format!("none of {known}, no_path_retry, {others}; {}", bad.what)
+                let others = [&multipath::KEYS[..], &storage::KEYS, &vms::KEYS].concat().join(", ");
+                format!("none of {known}, {others}; {}", bad.what)
             }
             _ => bad.what,
         })?;
@@ -366,20 +368,27 @@ fn forget_sanlock_3(file: &mut Table) {
     }
 }
 
-/// Applies multipath's `no_path_retry` (a number, `fail` or `queue`) to all multipath storage of a file: it decides
-/// when I/O on a lost path fails.
-fn set_retries(file: &mut Table, text: &str) -> Result<(), String> {
-    Retries::parse(text).ok_or_else(|| format!("no_path_retry: expected a number, fail or queue, found {text:?}"))?;
+/// Applies one of multipath's keys to all multipath storage of a file.
+fn set_multipath(file: &mut Table, key: &str, text: &str) -> Result<(), String> {
+    if key == Retries::KEY && Retries::parse(text).is_none() {
+        return Err(format!("{key}: expected a number, fail or queue, found {text:?}"));
+    }
     let value = text.parse().map_or_else(|_| Value::from(text), Value::Integer);
-    table_mut(file, "cluster").insert(retries::KEY.to_owned(), value);
+    table_mut(file, "cluster").insert(key.to_owned(), value);
     // A file without `[[storage]]` has one of the kind multipath.
     if tables_mut(file, "storage").next().is_none() {
         return Ok(());
     }
     let is_multipath = |storage: &&mut Table| storage.get("kind").is_none_or(|kind| kind.as_str() == Some("multipath"));
     let mut storages = tables_mut(file, "storage").filter(is_multipath).peekable();
-    storages.peek().ok_or("no_path_retry: expected a [[storage]] of the kind multipath, found none")?;
-    storages.for_each(|storage| storage.retain(|key, _| key != retries::KEY && key != "fails_after"));
+    storages.peek().ok_or_else(|| format!("{key}: expected a [[storage]] of the kind multipath, found none"))?;
+    for storage in storages {
+        storage.remove(key);
+        // A timer alone does not say how long I/O waits, so it leaves a stated time as it is.
+        if key == Retries::KEY {
+            storage.remove("fails_after");
+        }
+    }
     Ok(())
 }
 

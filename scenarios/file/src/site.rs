@@ -1,6 +1,7 @@
-//! The *site*: the real cluster that a scenario stands for, as its user has stated it. It changes no run, but advice
-//! fits it.
+//! The *site*: the real cluster that a scenario stands for, as its user has stated it. Advice fits it. It
+//! changes a run only through Fibre Channel's time to reconnect.
 
+use crate::delays::{PathTimers, Reconnect};
 use crate::profile::ProfileName;
 use crate::reader::{BadScenario, Reader};
 
@@ -50,15 +51,13 @@ impl Transport {
         }
     }
 
-    /// Returns how long a host is assumed to need until it uses a storage that is back, in seconds. `None`: its mount
-    /// decides.
-    pub fn usual_reconnect_seconds(self) -> Option<u32> {
+    /// Returns how hosts with these timers of multipath use such a storage again when it is back. NFS is version 3,
+    /// which takes longer.
+    pub fn reconnection(self, timers: PathTimers) -> Reconnect {
         match self {
-            Transport::Nfs => None,
-            // The longest that the new login and multipathd's test of the path took on emulated hosts.
-            Transport::Iscsi => Some(15),
-            // multipathd's polling interval. This was not measured.
-            Transport::FibreChannel => Some(5),
+            Transport::Nfs => Reconnect::Nfs3,
+            Transport::Iscsi => Reconnect::Iscsi(timers),
+            Transport::FibreChannel => Reconnect::FibreChannel(timers),
         }
     }
 }

@@ -19,6 +19,7 @@
 //! ```
 
 use crate::cluster::HostPlan;
+use crate::delays::{Multipath, Retries};
 use crate::durations::{DurationError, parse_duration};
 use crate::error_policy::ErrorPolicy;
 use crate::extras::Extras;
@@ -26,9 +27,10 @@ use crate::faults::Fault;
 use crate::formula::Formula;
 use crate::language;
 use crate::mount::Mount;
+use crate::multipath::MultipathKeys;
+use crate::packed::{PackedMultipath, PackedRange};
 use crate::random::Range;
 use crate::reader::{BadScenario, Located, Names, Reader};
-use crate::retries::{self, Retries};
 use model::manager::{PowerManagement, Unanswered};
 use std::collections::BTreeSet;
 
@@ -283,8 +285,10 @@ pub(crate) fn read_storages(
 ) -> Read<Vec<StoragePlan>> {
     let kinds = [("multipath", StorageKind::Multipath), ("nfs", StorageKind::Nfs), ("hard", StorageKind::Hard)];
     let gives_up = language::row("storage", None, "fails_after").default_durations();
-    let of_cluster = reader.peek_table("cluster", Reader::retries)?;
-    let (mut names, mut following_cluster) = (BTreeSet::new(), Vec::new());
+    let of_cluster = reader.peek_table("cluster", MultipathKeys::read)?;
+    let mut names = BTreeSet::new();
+    // The storages for which multipath's keys count, each with those that it has itself, and whether it has `fails_after`.
+    let mut of_multipath = Vec::new();
     let mut storages = reader.array("storage", |index, table| {
         let name = table.text("name")?.map_or_else(|| format!("SD{}", index + 1), |found| found.value);
         if !names.insert(name.clone()) {
@@ -306,37 +310,43 @@ pub(crate) fn read_storages(
         extras.mounts.set(index, mount);
         extras.error_policies.set(index, table.word(ErrorPolicy::KEY, &ErrorPolicy::NAMED)?.map(|found| found.value));
         servers.extend(table.text("served_by")?.map(|label| (index, label)));
-        let reconnect = table.durations("reconnect")?.map(|found| found.value);
-        extras.reconnects.set(index, reconnect.or(mount.map(Mount::reconnect)).filter(|time| time.high > 0));
-        match (table.retries()?, kind, fails_after) {
-            (None, StorageKind::Multipath, None) => following_cluster.push(index),
-            (None, ..) => {}
-            (Some(own), StorageKind::Multipath, None) => set_retries(&mut storage, own.value),
-            (Some(own), StorageKind::Multipath, Some(_)) => {
-                return Err(table.error(own.at, retries::KEY, "either this key or fails_after", "both"));
-            }
-            (Some(own), ..) => return Err(table.error(own.at, retries::KEY, "kind = \"multipath\"", "another kind")),
+        extras.reconnects.set(index, table.durations("reconnect")?.map(|found| PackedRange::new(found.value)));
+        let own = MultipathKeys::read(table)?;
+        match (own.positions().next(), kind) {
+            (_, StorageKind::Multipath) => of_multipath.push((index, own, fails_after.is_some())),
+            (None, _) => {}
+            (Some((key, at)), _) => return Err(table.error(at, key, "kind = \"multipath\"", "another kind")),
         }
         Ok(storage)
     })?;
     if storages.is_empty() {
         storages.push(StoragePlan { name: "SD1".to_owned(), kind: StorageKind::Multipath, gives_up });
-        following_cluster.push(0);
+        of_multipath.push((0, MultipathKeys::default(), false));
     }
-    extras.stated.no_path_retry = of_cluster.is_some() || following_cluster.is_empty();
-    if let Some(retries) = of_cluster {
-        if following_cluster.is_empty() {
-            let expected = "a [[storage]] of the kind multipath without its own fails_after or no_path_retry";
-            return Err(reader.error(retries.at, "[cluster] no_path_retry", expected, "none"));
+    for (key, at) in of_cluster.positions() {
+        if of_multipath.iter().all(|(_, own, _)| own.has(key)) {
+            let expected = format!("a [[storage]] of the kind multipath without its own {key}");
+            return Err(reader.error(at, &format!("[cluster] {key}"), expected, "none"));
         }
-        following_cluster.into_iter().for_each(|index| set_retries(&mut storages[index], retries.value));
+    }
+    extras.stated.no_path_retry = of_cluster.has(Retries::KEY)
+        || of_multipath.iter().all(|(_, own, has_time)| *has_time || own.has(Retries::KEY));
+    for (index, own, has_time) in of_multipath {
+        match own.over(of_cluster) {
+            Some(multipath) if has_time => {
+                extras.multipaths.set(index, Some(PackedMultipath::new(None, multipath.timers)))
+            }
+            Some(multipath) => set_multipath(&mut storages[index], extras, index, multipath),
+            None => {}
+        }
     }
     Ok(storages)
 }
 
-fn set_retries(storage: &mut StoragePlan, retries: Retries) {
-    match retries.fails_after() {
-        Some(time) => storage.gives_up = time,
+pub(crate) fn set_multipath(storage: &mut StoragePlan, extras: &mut Extras, index: usize, multipath: Multipath) {
+    extras.multipaths.set(index, Some(PackedMultipath::new(Some(multipath.retries), multipath.timers)));
+    match multipath.fails_after() {
+        Some(time) => (storage.kind, storage.gives_up) = (StorageKind::Multipath, time),
         None => storage.kind = StorageKind::Hard,
     }
 }

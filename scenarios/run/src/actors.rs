@@ -192,7 +192,10 @@ fn on_notice(cx: &mut Simulation<'_>, notice: Notice) {
     match notice {
         Notice::Wake { host, task, earliest, latest } => {
             let entry = cx.wake_entry(host, task);
-            schedule_within(cx, entry, earliest, latest);
+            match window(cx, earliest, latest).and_then(|due| cx.timing.wake(task, due)) {
+                Some(at) => cx.schedule(entry, at),
+                None => schedule_within(cx, entry, earliest, latest),
+            }
         }
         Notice::NoWake { host, task } => {
             let entry = cx.wake_entry(host, task);
@@ -200,7 +203,11 @@ fn on_notice(cx: &mut Simulation<'_>, notice: Notice) {
         }
         Notice::TestDue { host, earliest, latest } => {
             let entry = cx.hosts[usize::from(host.0)].test;
-            schedule_within(cx, entry, earliest, latest);
+            let interval = cx.case.setup.hosts[usize::from(host.0)].test_interval;
+            match window(cx, earliest, latest).and_then(|due| cx.timing.next_test(due, interval)) {
+                Some(at) => cx.schedule(entry, at),
+                None => schedule_within(cx, entry, earliest, latest),
+            }
         }
         Notice::FireDue { host, at } => {
             let entry = cx.hosts[usize::from(host.0)].fire;
@@ -289,15 +296,20 @@ fn on_event(cx: &mut Simulation<'_>, index: usize) {
 
 /// Schedules an entry at a random time within the range. Cancels the entry if the range begins at [`Instant::NEVER`].
 fn schedule_within(cx: &mut Simulation<'_>, entry: Entry, earliest: Instant, latest: Instant) {
+    let Some(due) = window(cx, earliest, latest) else { return cx.queue.cancel(entry) };
+    let at = cx.dice.wakes.within_or_at_an_end(due);
+    cx.schedule(entry, Instant(at));
+}
+
+/// Returns the times that are left of a range. `None`: it begins at [`Instant::NEVER`].
+fn window(cx: &Simulation<'_>, earliest: Instant, latest: Instant) -> Option<Range> {
     if earliest == Instant::NEVER {
-        cx.queue.cancel(entry);
-        return;
+        return None;
     }
     let low = earliest.max(cx.now);
     // A stopped clock gives no latest time. When it continues, the world sends a new range.
     let high = if latest == Instant::NEVER { low } else { latest.max(low) };
-    let at = cx.dice.wakes.within_or_at_an_end(Range { low: low.0, high: high.0 });
-    cx.schedule(entry, Instant(at));
+    Some(Range { low: low.0, high: high.0 })
 }
 
 /// Cleans up after a daemon has ended: cancels its wake-ups and its agent's work, and forgets its I/Os. Schedules its

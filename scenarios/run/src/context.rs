@@ -15,6 +15,7 @@ use crate::outcome::{AUDITED, Verdict};
 use crate::queue::{Entry, EventQueue};
 use crate::steps::{QueuedStep, Undo};
 use crate::tape::{Observer, RunSink};
+use crate::timing::Timing;
 use lease_core::api::{LsId, Signal, Task};
 use lease_core::format::Name;
 use lease_core::numbers::Generation;
@@ -23,11 +24,10 @@ use model::setup::Host;
 use model::{Action, Due, Illegal, Instant, World};
 use scenario_file::extras::SlowPeriod;
 use scenario_file::faults::{Fired, PerFault, PlannedFault};
-use scenario_file::hard_cases::{self, is_hard};
+use scenario_file::hard_cases::is_hard;
 use scenario_file::random::{RandomStream, Range};
 use scenario_file::reliance::Reliance;
 use scenario_file::scenario::{Anchor, Moment, Scenario, Workload};
-use std::sync::Arc;
 
 macro_rules! all_dice {
     ($($part:ident)*) => {
@@ -142,8 +142,7 @@ pub(crate) struct LastingCut {
 #[derive(Clone)]
 pub struct Context<'a, A> {
     pub(crate) case: &'a Case<'a>,
-    /// See [`hard_cases::moved`].
-    moved: Option<Arc<Scenario>>,
+    pub(crate) timing: Timing,
     pub(crate) passed: Passed,
     pub world: World,
     /// Receives the events and notices of each step, and keeps them for the actors.
@@ -177,6 +176,8 @@ pub struct Context<'a, A> {
     pub(crate) awaited_servers: std::collections::BTreeSet<(Host, lease_core::api::DiskId)>,
     /// Until when each host can open no file of a storage that has restarted.
     pub(crate) grace_ends: std::collections::BTreeMap<(Host, lease_core::api::DiskId), Instant>,
+    /// When each storage with settings of multipath has last completed an I/O of each host's daemon.
+    pub(crate) last_replies: std::collections::BTreeMap<(Host, lease_core::api::DiskId), Instant>,
     pub(crate) disturbances: Disturbances,
     /// Empty until the scenario has ended.
     pub(crate) on_its_way: Vec<OnItsWay>,
@@ -200,12 +201,13 @@ impl<'a, A: Actors> Context<'a, A> {
     pub(crate) fn with_actors(
         case: &'a Case<'a>,
         observer: Observer<'a>,
+        timing: Timing,
         actors: impl FnOnce(&Case<'_>, &mut EventQueue<QueuedStep>, &mut RandomStreams) -> A,
     ) -> Self {
         let (mut queue, mut dice) = (EventQueue::new(), RandomStreams::new(case.seed));
         Context {
             case,
-            moved: hard_cases::moved(case.scenario, case.seed).map(Arc::new),
+            timing,
             passed: Passed::default(),
             world: case.world(),
             run_sink: RunSink::new(case, observer),
@@ -227,6 +229,7 @@ impl<'a, A: Actors> Context<'a, A> {
             cuts: Vec::new(),
             awaited_servers: Default::default(),
             grace_ends: Default::default(),
+            last_replies: Default::default(),
             disturbances: Disturbances::default(),
             on_its_way: Vec::new(),
             absent: None,
@@ -271,7 +274,7 @@ impl<'a, A: Actors> Context<'a, A> {
 
     /// Returns the scenario that has the times of the script and the duration.
     pub(crate) fn timetable(&self) -> &Scenario {
-        self.moved.as_deref().unwrap_or(self.case.scenario)
+        self.timing.timetable.as_deref().unwrap_or(self.case.scenario)
     }
 
     pub(crate) fn schedule_once(&mut self, what: QueuedStep, at: Instant) -> Entry {

@@ -18,7 +18,7 @@ use model::action::Part;
 use model::setup::{Host, LockspaceIx, ResourceIx};
 use model::{Action, Illegal, Instant};
 use scenario_file::faults::{Fault, PlannedFault, Trigger};
-use scenario_file::hard_cases::is_hard;
+use scenario_file::hard_cases::{self, is_hard};
 use scenario_file::moments;
 use scenario_file::random::{Range, Signed};
 use scenario_file::scenario::Command;
@@ -62,7 +62,9 @@ pub(crate) fn inject(cx: &mut Simulation<'_>, entry: Entry, fault: Fault) {
     if cx.run_sink.meter.holders().all().any(|holder| planned.hosts.contains(holder.host)) {
         cx.run_sink.exposure.aimed.count(fault);
     }
-    if let Some(host) = draw_victim(cx, planned)
+    let is_doubled = hard_cases::doubles_faults(cx.case.scenario, cx.case.seed);
+    let victim = if is_doubled { holding_victim(cx, planned) } else { None };
+    if let Some(host) = victim.or_else(|| draw_victim(cx, planned))
         && inject_into(cx, FaultSource::Chance, fault, host, lasts).is_ok()
     {
         cx.fired.count(fault);
@@ -72,7 +74,18 @@ pub(crate) fn inject(cx: &mut Simulation<'_>, entry: Entry, fault: Fault) {
     let was_due = cx.actors.advanced.take_if(|(advanced, _)| *advanced == entry).map(|(_, due)| due);
     schedule_next(cx, entry, fault, was_due.unwrap_or(cx.now));
     if is_hard(cx.case.seed) && was_due.is_none() && cx.actors.advanced.is_none() {
-        bring_one_forward(cx, lasts);
+        if is_doubled {
+            // A cut continues an outage until the host has reconnected.
+            let reconnect =
+                moments::time_to_reconnect(cx.case.scenario, lasts, |_| moments::is_cut(&Command::Fault(fault)));
+            bring_forward(
+                cx,
+                entry,
+                cx.now.after_micros(lasts.saturating_add(reconnect.high.saturating_sub(1).max(1))),
+            );
+        } else {
+            bring_one_forward(cx, lasts);
+        }
     }
 }
 
@@ -85,10 +98,19 @@ fn bring_one_forward(cx: &mut Simulation<'_>, lasts: u64) {
         [cx.dice.faults.below(4) as usize];
     let at = cx.now.after_micros(cx.dice.faults.within(gap));
     let Some(entry) = cx.dice.faults.one_of(&cx.actors.injection) else { return };
+    bring_forward(cx, entry, at);
+}
+
+fn bring_forward(cx: &mut Simulation<'_>, entry: Entry, at: Instant) {
     if let Some(due) = cx.queue.due(entry).filter(|due| *due > at) {
         cx.actors.advanced = Some((entry, due));
         cx.schedule(entry, at);
     }
+}
+
+/// Returns the first host that the fault may affect, and that holds a lease, a VM or a volume.
+fn holding_victim(cx: &Simulation<'_>, planned: PlannedFault) -> Option<Host> {
+    cx.run_sink.meter.holders().all().map(|holder| holder.host).find(|host| planned.hosts.contains(*host))
 }
 
 /// Chooses a host that the fault may affect: begins at a random host, and takes the first that `planned` allows.

@@ -581,6 +581,11 @@ pub(crate) fn step(cx: &mut Context<'_, impl HasIos>, entry: Entry, index: u32) 
         Step::End(ending) => Action::Complete { disk, io, ending },
         Step::Vanish => Action::Vanish { disk, io },
     });
+    if matches!((step, &result), (Step::End(Ending::Done), Ok(())))
+        && cx.case.scenario.multipath(disk.0.into()).is_some()
+    {
+        cx.last_replies.insert((host, disk), cx.now);
+    }
     if let Some(fault) = uncounted
         && result.is_ok()
         && has_moved_data(cx, disk, io, step)

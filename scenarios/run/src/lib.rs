@@ -14,6 +14,7 @@
 
 pub(crate) mod absence;
 pub mod actors;
+mod aim;
 pub mod by_hand;
 pub mod case;
 pub mod checked;
@@ -61,6 +62,7 @@ mod slow_periods;
 pub(crate) mod steering;
 pub(crate) mod steps;
 pub(crate) mod tape;
+mod timing;
 pub mod user_failure;
 pub mod view;
 pub(crate) mod windows;

@@ -9,6 +9,7 @@ use lease_core::api::DiskId;
 use model::setup::Host;
 use model::{Action, Illegal};
 use scenario_file::moments;
+use scenario_file::reliance::Reliance;
 use sim_disk::PathState;
 
 const REVOKED: PathState = PathState::Failing(sim_disk::RESERVATION_CONFLICT);
@@ -120,15 +121,19 @@ pub(crate) fn mend(cx: &mut Context<'_, impl HasIos>, host: Host, only: Option<u
         cx.cuts.retain(|cut| cut.path != (host, disk));
         if is_cut(cx, host, disk) {
             grace::begin(cx, host, disk);
+            if scenario.reconnection(disk.0.into()).is_none() {
+                cx.rely_on(Reliance::InstantReconnect);
+            }
         }
     }
     if selected_disks(cx, only).all(|disk| scenario.reconnect(disk.0.into()).is_none()) {
         return set_paths(cx, host, only, PathState::Open);
     }
     for disk in selected_disks(cx, only) {
-        match scenario.reconnect(disk.0.into()) {
+        let outage = cx.run_sink.cut_since(host, disk).map_or(0, |since| cx.now.micros_since(since));
+        match scenario.reconnection(disk.0.into()).map(|it| it.after(outage)) {
             _ if !is_cut(cx, host, disk) => {}
-            Some(time) if !is_away(cx, disk) => {
+            Some(time) if time.high > 0 && !is_away(cx, disk) => {
                 let micros = cx.dice.faults.length(time);
                 hosts::undo_after(cx, Undo::Reconnect(host, disk), micros);
             }

@@ -12,6 +12,7 @@
 //! Setting the verdict ends the run.
 
 use crate::actors::{AllActors, Simulation};
+use crate::aim;
 use crate::case::Case;
 use crate::clients::{admins, processes};
 use crate::context::{Context, RandomStreams};
@@ -24,6 +25,7 @@ use crate::panics::quietly;
 use crate::queue::Entry;
 use crate::steps::QueuedStep;
 use crate::tape::Observer;
+use crate::timing::Timing;
 use crate::{by_hand, forbidden, hosted, injection, io_outcomes, liveness, lvm, overtime, passed, script, steering};
 use lease_core::api::DiskId;
 use model::setup::Host;
@@ -51,7 +53,16 @@ impl<'a> Simulation<'a> {
     }
 
     pub(crate) fn schedule_first(case: &'a Case<'a>, route: Option<&Route>, observer: Observer<'a>) -> Simulation<'a> {
-        let mut simulation = Context::with_actors(case, observer, AllActors::new);
+        Simulation::with_timing(case, route, observer, aim::timing(case))
+    }
+
+    pub(crate) fn with_timing(
+        case: &'a Case<'a>,
+        route: Option<&Route>,
+        observer: Observer<'a>,
+        timing: Timing,
+    ) -> Simulation<'a> {
+        let mut simulation = Context::with_actors(case, observer, timing, AllActors::new);
         if let Some(route) = route {
             simulation.actors.branches.extend(Branch::all_of(route).iter().rev());
             simulation.run_sink.situation = Some(Box::new(Situation::new(&case.setup)));

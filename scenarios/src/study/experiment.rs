@@ -208,6 +208,10 @@ impl<'a> Experiment<'a> {
         if judgement.ruling().is_green() {
             judgement.add(self.runs(RunKind::Hard, hard_cases::beside(scenario, &seeds), runner, true));
         }
+        if judgement.ruling().is_green() {
+            let more = hard_cases::near_limit(scenario, &seeds, judgement.total_downtime_micros_max);
+            judgement.add(self.runs(RunKind::Hard, more, runner, true));
+        }
         judgement
     }
 

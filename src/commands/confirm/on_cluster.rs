@@ -8,7 +8,7 @@ use crate::terminal::progress::Progress;
 use crate::terminal::screen::Screen;
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
-use cluster::{Comparison, Conclusion, Image, Record, Suite, Trial, Watch};
+use cluster::{Comparison, Conclusion, Image, Limit, Margin, Record, Suite, Trial, Watch};
 use harness::internal::input::selection::Kind;
 use harness::internal::misuse::Misuse;
 use reports::table::columns;
@@ -94,6 +94,8 @@ pub(super) fn run(all: &super::Arguments, screen: &mut Screen) -> Result<u8, Mis
     (document["agreeing_runs"], document["simulated_runs"]) =
         (comparison.agreeing.into(), comparison.predictions.into());
     document["forbidden"] = serde_json::json!(comparison.forbidden);
+    document["margins"] = serde_json::json!(comparison.margins);
+    document["remarks"] = serde_json::json!(trial.remarks);
     screen.with_headline(severity_if(status == 1, status == 3));
     print(&trial, &record, &comparison, screen)?;
     screen.lines(&format!("\nThe commands and outputs of all hosts are in {}\n", folder.display()))?;
@@ -154,6 +156,32 @@ fn headline(comparison: &Comparison) -> String {
     headline
 }
 
+/// Returns a table with a row for each host and subject that has a margin.
+fn margins(margins: &[Margin]) -> String {
+    let limits = [(Limit::Kill, "a kill"), (Limit::Reset, "a reset"), (Limit::MaxDowntime, "max_downtime")];
+    let limits: Vec<_> = limits.into_iter().filter(|(limit, _)| margins.iter().any(|it| it.before == *limit)).collect();
+    let mut rows = Vec::new();
+    for own in margins.chunk_by(|one, other| one.of == other.of) {
+        let mut row = vec![own[0].of.clone()];
+        for (limit, _) in &limits {
+            row.push(own.iter().find(|margin| margin.before == *limit).map_or("-".to_owned(), spared));
+        }
+        rows.push(row);
+    }
+    let mut heads = vec!["time to spare before"];
+    heads.extend(limits.iter().map(|(_, head)| head));
+    columns(&heads, &rows)
+}
+
+fn spared(margin: &Margin) -> String {
+    match (margin.seconds, margin.before) {
+        (Some(seconds), _) => format!("{seconds} s"),
+        (None, Limit::Kill) => "lease expired".to_owned(),
+        (None, Limit::Reset) => "was reset".to_owned(),
+        (None, _) => "still down".to_owned(),
+    }
+}
+
 fn print(trial: &Trial, record: &Record, comparison: &Comparison, screen: &mut Screen) -> Result<(), Misuse> {
     let headline = headline(comparison);
     let Record { scenario, seed, suite, overlay, releases, .. } = record;
@@ -170,6 +198,9 @@ fn print(trial: &Trial, record: &Record, comparison: &Comparison, screen: &mut S
     }
     if comparison.rows.is_empty() {
         return Ok(());
+    }
+    if !comparison.margins.is_empty() {
+        screen.lines(&format!("\n{}", margins(&comparison.margins)))?;
     }
     let cells = |row: &cluster::Row| {
         vec![

@@ -2,9 +2,11 @@
 
 use super::compared::Compared;
 use harness::internal::misuse::Misuse;
+use scenarios::delays::PathTimers;
 use serde::Serialize;
 use text::wrap::paragraph;
-use tune::answer::{Answer, Outages, Settings};
+use tune::answer::{Answer, Outages};
+use tune::formulas::Queue;
 use tune::kinds::{self, RUNS};
 use tune::lvm::{self, Choice};
 use tune::multipath::Retries;
@@ -34,7 +36,7 @@ impl Choices {
     ) -> Result<Choices, Misuse> {
         let setting = answer.chosen_row().setting;
         let outage_seconds = kinds::outage_seconds(outages, &setting);
-        let retries = retries.unwrap_or(Retries::new(Settings::of(&setting).no_path_retry));
+        let retries = retries.unwrap_or(Retries::new(setting.fitting_retries(Queue::new(PathTimers::USUAL, true))));
         let choices = lvm::compare(&setting, retries, outage_seconds, jobs)
             .map_err(|why| Misuse::new(format_args!("--lvm: {why}")))?;
         Ok(Choices {

@@ -83,7 +83,7 @@ fn what_if(trial: &Trial, answer: &Answer, outages: &Outages) -> Option<(String,
         // For LVM, an outage that outlasts both settings shows the takeover.
         new if new < answer.current.seconds && answer.is_for_lvm => outage(2.0 * (today.lost_after() + today.watchdog)),
         new if new < answer.current.seconds => ("the crash of a host".to_owned(), "vm-power-loss".to_owned()),
-        _ if !own.fits(&today) => outage((today.lost_after() + today.watchdog + 60.0).max(400.0)),
+        _ if !own.fits(&today, answer.queue()) => outage((today.lost_after() + today.watchdog + 60.0).max(400.0)),
         _ if own.queues_for() < trial.seconds && trial.today != trial.advised => outage(trial.seconds),
         _ => return None,
     };
@@ -91,7 +91,10 @@ fn what_if(trial: &Trial, answer: &Answer, outages: &Outages) -> Option<(String,
     let is_settled = today.watchdog != advised.watchdog || advised == Setting::new(advised.io_timeout);
     let watchdog = if is_settled { String::new() } else { format!(",watchdog={}", today.watchdog) };
     let [today, advised] = trial.choices();
-    Some((failure, format!("leaselab what-if {scenario} --set {today}{watchdog} --set {advised}{watchdog}")))
+    // Without a stated cluster, the length includes the time to reconnect.
+    let reconnect = if answer.reconnect == 0.0 && scenario.contains("--outage") { ",reconnect=0s" } else { "" };
+    let [today, advised] = [today, advised].map(|choice| format!("--set {choice}{watchdog}{reconnect}"));
+    Some((failure, format!("leaselab what-if {scenario} {today} {advised}")))
 }
 
 /// Runs the trial at random moments with both settings, and plots what can work. `None`: no scenario can have them.

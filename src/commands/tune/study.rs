@@ -70,7 +70,8 @@ impl Study<'_> {
         let lockspaces = measurements.evidence.iter().flat_map(|host| &host.lockspaces);
         let (groups, others): (Vec<_>, Vec<_>) = lockspaces.partition(|name| name.starts_with(inputs::lvm::PREFIX));
         let has_volume_groups = !groups.is_empty();
-        answer.is_for_lvm = arguments.is_for_lvm() || statement.is_none() && has_volume_groups && others.is_empty();
+        let has_only_groups = statement.is_none() && has_volume_groups && others.is_empty();
+        answer.set_for_lvm(arguments.is_for_lvm() || has_only_groups, &outages);
         tune::plan::add_to(&mut answer, &outages, arguments.no_path_retry, arguments.jobs.number())
             .map_err(|why| Misuse::new(format_args!("the advice cannot be tested: {why}")))?;
 

@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 use text::number::counted;
 use text::wrap::paragraph;
 use tune::answer::{Answer, Outages, Rate, VDSM};
-use tune::formulas::{Setting, queue};
+use tune::formulas::{Queue, Setting};
 use tune::length::Length;
 use tune::multipath::Retries;
 use tune::{simulated, words};
@@ -131,7 +131,7 @@ fn rows_of_vdsm(answer: &Answer) -> String {
     let mut text = "vdsm documents these values, by outage length:\n".to_owned();
     for (io_timeout, retries, outage) in VDSM {
         let setting = Setting { io_timeout: f64::from(io_timeout), watchdog: answer.current_row().setting.watchdog };
-        let fits = Retries::new(retries).verdict(&setting);
+        let fits = Retries::new(retries).verdict(&setting, Queue::USUAL);
         let _ = writeln!(text, "  {outage:>3} s: io_timeout {io_timeout}, no_path_retry {retries} {fits}");
     }
     text
@@ -140,11 +140,12 @@ fn rows_of_vdsm(answer: &Answer) -> String {
 /// Says whether the user's `no_path_retry` fits the chosen io_timeout, or with `is_verbose` each one.
 fn own_retries(answer: &Answer, retries: Retries, is_verbose: bool) -> String {
     if !is_verbose {
-        return paragraph(&retries.sentence(&answer.chosen_row().setting), "", "");
+        return paragraph(&retries.sentence(&answer.chosen_row().setting, answer.queue()), "", "");
     }
     let mut text = format!("Your no_path_retry {retries}:\n");
     for row in &answer.rows {
-        let _ = writeln!(text, "  with io_timeout {:>2}, it {}", row.setting.io_timeout, retries.verdict(&row.setting));
+        let verdict = retries.verdict(&row.setting, answer.queue());
+        let _ = writeln!(text, "  with io_timeout {:>2}, it {verdict}", row.setting.io_timeout);
     }
     text
 }
@@ -162,7 +163,7 @@ fn machines_table(answer: &Answer, outages: &Outages, arguments: &Arguments) -> 
         let mut cells = vec![format!("{} s", row.setting.io_timeout)];
         if !answer.is_on_nfs() {
             cells.push(retries.to_string());
-            cells.push(of_all(outages.pauses(&row.setting, queue(retries.count))?));
+            cells.push(of_all(outages.pauses(&row.setting, Queue::USUAL.longest(retries.count))?));
         }
         cells.extend([of_all(row.kills?.estimate), format!("{:.0} s", row.next_owner[0])]);
         Some(cells)

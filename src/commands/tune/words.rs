@@ -6,10 +6,11 @@ use super::tables;
 use inputs::Extent;
 use inputs::boot::USUAL_WATCHDOG;
 use lease_core::printable::shown;
-use scenarios::Transport;
+use scenarios::delays::{PathTimers, Reconnect};
 use text::wrap::paragraph;
 use tune::advice::Advice;
 use tune::answer::{Current, Outages, watchdogs};
+use tune::formulas::MARGIN;
 use tune::instructions::{self, Detail};
 use tune::words::listed;
 use tune::{listing, other_causes, words};
@@ -170,8 +171,8 @@ pub(super) fn not_tested(study: &Study<'_>, detail: Detail) -> Vec<String> {
     let answer = &study.answer;
     let tested = answer.plan.as_ref().and_then(|plan| plan.tested(detail));
     let mut sentences = vec![match tested {
-        Some(tested) => tested + " It adds no safety margin.",
-        None if answer.recommended.is_some() => "The advice is calculated, and adds no safety margin.".to_owned(),
+        Some(tested) => format!("{tested} It leaves {MARGIN} s before a kill or a reset."),
+        None if answer.recommended.is_some() => "The advice is calculated.".to_owned(),
         None => "This result is not based on a test of your hosts.".to_owned(),
     }];
     let assumed = assumptions(study);
@@ -219,10 +220,10 @@ fn assumptions(study: &Study<'_>) -> Vec<String> {
             assumed.push("no hosted engine in oVirt".to_owned());
         }
         if let Some(seconds) = outages.stated_length() {
-            let iscsi = Transport::Iscsi.usual_reconnect_seconds().unwrap_or_default();
+            let iscsi = Reconnect::Iscsi(PathTimers::USUAL).after((seconds * 1e6) as u64).high.div_ceil(1_000_000);
             assumed.push(format!(
-                "a total outage of {seconds} s. That must include the time to reconnect, which was up to {iscsi} s on \
-                 one iSCSI test cluster"
+                "a total outage of {seconds} s. That must include the time to reconnect, which is up to {iscsi} s on \
+                 iSCSI, and more on NFS"
             ));
         }
     }

@@ -1,6 +1,6 @@
 //! Finds the value that a scenario has for a swept setting.
 
-use scenarios::moments::LENGTH_KEY;
+use scenarios::moments::{LENGTH_KEY, is_outage, length_of_cut};
 use scenarios::{Fault, Range, Scenario, Settings, Trigger};
 
 const SECOND: f64 = 1e6;
@@ -23,6 +23,11 @@ pub(super) fn value(scenario: &Scenario, name: &str) -> Option<f64> {
         "kill_grace" => common(hosts.map(|host| Some(host.kill_grace as f64))),
         "timeo" => common(mounts.map(|mount| Some(mount.timeo.into()))),
         "retrans" => common(mounts.map(|mount| Some(mount.retrans.into()))),
+        // The setting replaces the length of a cut, without the time to reconnect.
+        LENGTH_KEY if scenario.logged_outages.is_empty() => {
+            let cuts = scenario.script.iter().filter(|event| is_outage(scenario, event));
+            common(cuts.map(|cut| Some(exact(length_of_cut(scenario, cut)?)? / SECOND)))
+        }
         LENGTH_KEY => {
             common(tune::scripted::outages(scenario).iter().map(|it| it.most().filter(|most| *most == it.least())))
         }

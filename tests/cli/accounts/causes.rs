@@ -24,7 +24,7 @@ fn advice_for_random_outages_passes_its_gate() {
     let text = confirmed("verdicts", "random-cuts.toml --seed 7000000000122 --property I-UP");
     assert_has(&text, &["`io_timeout = 13`", "for 70 seconds, from 3:16 on", "slower failover"]);
     let text = confirmed("verdicts", "random-outages.toml --seed 13 --property I-UP");
-    assert_has(&text, &["`io_timeout = 24`", "joins two outages"]);
+    assert_has(&text, &["`io_timeout = 30`", "joins two outages"]);
 }
 
 #[test]

@@ -178,7 +178,7 @@ fn no_wait_is_advised_that_the_doctor_rejects() {
                 expect.never = ['failed-write']";
     std::fs::write(folder.join("my.toml"), file).unwrap();
     // no_path_retry = 25 alone would prevent the I/O error, but can reset hosts with an io_timeout of 10.
-    assert_has(&confirmed_advice(&format!("{} {OLD}", path(&folder, "my.toml"))), &["io_timeout=21,no_path_retry=32"]);
+    assert_has(&confirmed_advice(&format!("{} {OLD}", path(&folder, "my.toml"))), &["io_timeout=21,no_path_retry=30"]);
 }
 
 #[test]
@@ -269,7 +269,7 @@ fn a_faster_failover_is_not_bought_with_new_harm() {
 #[ignore = "slow"]
 fn a_long_scenario_still_gets_a_shorter_io_timeout() {
     let file =
-        "run = { profile = 'sanlock_3_8_5', duration = '24h' }\ncluster = { io_timeout = 20, no_path_retry = 30 }
+        "run = { profile = 'sanlock_3_8_5', duration = '24h' }\ncluster = { io_timeout = 20, no_path_retry = 29 }
         vm = [{ on = 'A', lease = 'R1' }]\nexpect.max_downtime = '190s'
         event = [{ at = '6min', host = 'A', do = 'power-loss' }]";
     assert_has(&failure("long", file, ""), &["`io_timeout = 10`"]);
@@ -291,8 +291,9 @@ fn a_long_scenario_gets_no_io_timeout_that_kills_in_other_seeds() {
 fn a_shorter_io_timeout_is_not_advised_if_it_kills_although_the_file_allows_that() {
     let fault = |verb, host, lasts| format!("{{ at = '1min', host = '{host}', do = '{verb}', lasts = '{lasts}s' }}, ");
     let advice = |cluster, limit, events: &str| {
-        let settings =
-            format!("cluster = {{ {cluster} }}\nvm = [{{ on = 'A', lease = 'R1' }}]\nexpect.max_downtime = '{limit}s'");
+        let settings = format!(
+            "cluster = {{ {cluster} }}\nstorage = [{{ reconnect = '0s' }}]\nvm = [{{ on = 'A', lease = 'R1' }}]\nexpect.max_downtime = '{limit}s'"
+        );
         slow_failover("allowed-kill", &settings, events)
     };
     let raised = "io_timeout = 20, no_path_retry = 30";

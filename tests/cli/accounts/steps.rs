@@ -176,7 +176,10 @@ fn a_downtime_has_the_hang_the_kill_and_advice() {
         unwrapped(&stdout(&leaselab("simulate ROOT/tests/data/harm/ovirt-75-slo.toml --seed 0 --property I-UP")));
     let steps =
         ["All 3 hosts lost their storage", "Host B lost its leases", "web was killed by sanlock", "web began to run"];
-    assert_in_order(&text, &[&["web was down for 109 seconds"], &steps[..], &["leaselab tune --length 75s"]].concat());
+    assert_in_order(
+        &text,
+        &[&["web was down for 109 seconds"], &steps[..], &["15 s to reconnect", "leaselab tune --length 90s"]].concat(),
+    );
 }
 
 #[test]

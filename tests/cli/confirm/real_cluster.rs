@@ -34,7 +34,7 @@ fn records() -> Vec<(PathBuf, Record)> {
 /// Returns the scenario of a record: one that exists only for the cluster, one of the catalogue, or else a recipe for two
 /// hosts. The name of a recipe ends in `-remedy` if its remedy is applied. Recipes were recorded on hosts that had a fixed
 /// name and repaired their groups.
-fn scenario_named(name: &str) -> Scenario {
+pub(super) fn scenario_named(name: &str) -> Scenario {
     if let Some(scenario) = CATALOGUE.iter().find(|scenario| scenario.name == name) {
         return scenario.clone();
     }
@@ -51,8 +51,8 @@ fn scenario_named(name: &str) -> Scenario {
     Scenario::parse(name, &format!("{name}.toml"), &text).expect("it is a scenario")
 }
 
-fn trial_of(record: &Record) -> Trial {
-    Trial::new(&scenario_named(&record.scenario), &record.releases, Some(record.seed)).expect("it has run")
+pub(super) fn trial_of(record: &Record) -> Trial {
+    Trial::of_record(&scenario_named(&record.scenario), record).expect("it has run")
 }
 
 #[test]
@@ -160,11 +160,11 @@ fn each_kind_of_difference_is_noticed() {
     assert!(matches!(compare(&format!("{db}/uses/0/from"), json!(100)).0, Conclusion::Undecided(_)));
 }
 
-fn record_named(name: &str) -> Record {
+pub(super) fn record_named(name: &str) -> Record {
     serde_json::from_value(json(&root().join(format!("real/cluster/records/{name}.json")))).expect("it is a record")
 }
 
-fn compared(trial: &Trial, record: &Record, runs: u64) -> Comparison {
+pub(super) fn compared(trial: &Trial, record: &Record, runs: u64) -> Comparison {
     Comparison::with_runs(trial, record, &(0..runs).map(|seed| trial.simulate(seed)).collect::<Vec<_>>())
 }
 
@@ -189,7 +189,7 @@ fn the_limits_of_the_file_are_judged_by_what_the_hosts_did() {
     let text = scenario_named(&record.scenario).text.replace("never = [\"kill\", \"reset\"]", "");
     let forbidden = |limit: &str| {
         let scenario = Scenario::parse("x", "x.toml", &format!("{text}{limit}")).expect("it is a scenario");
-        compared(&Trial::new(&scenario, &record.releases, None).expect("it has run"), &record, 1).forbidden
+        compared(&Trial::of_record(&scenario, &record).expect("it has run"), &record, 1).forbidden
     };
     assert_eq!(forbidden("never = ['kill']"), ["sanlock tried to stop the users of its leases on A and B and C"]);
     assert_eq!(forbidden("max_downtime = '80s'").len(), 3);
@@ -212,7 +212,7 @@ fn the_share_counts_the_simulated_runs_that_have_all_answers() {
 }
 
 #[test]
-fn in_an_outage_of_100_s_the_defaults_lose_the_leases_and_the_advice_of_tune_keeps_them() {
+fn in_an_outage_of_100_s_the_defaults_lose_the_leases_and_no_more_than_the_advice_of_tune_keeps_them() {
     if !is_wide() {
         return;
     }
@@ -228,8 +228,11 @@ fn in_an_outage_of_100_s_the_defaults_lose_the_leases_and_the_advice_of_tune_kee
             records().into_iter().filter(|(_, record)| record.scenario.starts_with(&format!("vms-{storage}")))
         {
             let (is_tuned, tried) = (record.scenario.ends_with("tuned"), scenario_named(&record.scenario));
-            let settings = |scenario: &Scenario| (scenario.hosts[0].io_timeout, scenario.storages[0].gives_up);
-            assert_eq!(settings(&tried) == settings(&advised), is_tuned, "{}", file.display());
+            // The tuned records have the advice of 0.9.0, which had no margin. Today's is no shorter.
+            let (of_0_9, io_timeout) = (if storage == "iscsi" { 20 } else { 19 }, tried.hosts[0].io_timeout.low);
+            assert_eq!(io_timeout, if is_tuned { of_0_9 } else { 10 }, "{}", file.display());
+            assert!(advised.hosts[0].io_timeout.low >= of_0_9, "{storage}");
+            assert!(advised.storages[0].gives_up.low > 100_000_000, "{storage}");
             let Comparison { harms, forbidden, .. } = compared(&trial_of(&record), &record, 1);
             assert_eq!((harms.is_empty(), forbidden.is_empty()), (is_tuned, is_tuned), "{}: {harms:?}", file.display());
             assert!(is_tuned || harms.contains(&"A, B and C lost leases".to_owned()), "{harms:?}");
@@ -283,6 +286,8 @@ fn what_emulated_hosts_cannot_repeat_is_refused_by_name_before_anything_starts()
         ("[faults.late-write]\n".to_owned(), "[faults.late-write]"),
         ("[[vm]]\nname = \"db\"\n".to_owned(), "a [[vm]] without a lease"),
         ("[[storage]]\nkind = \"nfs\"\n".to_owned(), "NFS without `timeo` and `retrans`"),
+        ("[[storage]]\n[[storage]]\npolling_interval = 10\n".to_owned(), "storages that differ in `polling_interval`"),
+        ("[[resource]]\nname = \"R\"\n[[vm]]\nname = \"db\"\nlease = \"R\"\n[[event]]\nafter = \"killing\"\nhost = \"B\"\ndo = \"start-vm\"\n".to_owned(), "`start-vm` after another moment"),
         (format!("{group}[[event]]\nafter = \"ballot\"\ndo = \"cut\"\n"), "Use `at`"),
         ("[[resource]]\nname = \"a;reboot\"\n".to_owned(), "the name \"a;reboot\""),
         ("[[host]]\nlabel = \"../A\"\n".to_owned(), "the name \"../A\""),

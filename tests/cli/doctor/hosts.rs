@@ -122,16 +122,18 @@ fn a_host_that_cannot_read_calls_no_other_dead() {
 #[test]
 fn the_io_timeout_of_lvmlockd_counts() {
     check(&sample("--etc c4-etc"), 0, &["Nothing is wrong"]);
-    check(&sample("--etc c5-etc"), 1, &["(io_timeout 5)", "at most 13"]);
+    check(&sample("--etc c5-etc"), 1, &["(io_timeout 5)", "at most 11"]);
     let multipath = ("multipath.conf", "overrides {\n no_path_retry 18\n}\n");
     for options in ["-o 5", "-o5", "-fo 5", "--sanlock-timeout=5", "-o 20 --adopt 1 --sanlock-timeout 5"] {
         let files = [multipath, ("sysconfig/lvmlockd", &format!("OPTIONS=\"{options}\"\n"))];
-        check(&with_files("lvmlockd", &files, "--etc ."), 1, &["at most 13"]);
+        check(&with_files("lvmlockd", &files, "--etc ."), 1, &["at most 11"]);
     }
     // vdsm's shorter io_timeout still counts for its own lockspaces.
     let long = ("multipath.conf", "overrides {\n no_path_retry 31\n}\n");
     let files = [long, ("sysconfig/lvmlockd", "OPTIONS=-o20\n"), ("vdsm.conf", "[vars]\n")];
     check(&with_files("lvmlockd", &files, "--etc ."), 1, &["(io_timeout 10)"]);
+    // 0.9.0 advised this value, which lets I/O wait 4.5 s too long.
+    check(&with_files("lvmlockd", &files[..2], "--etc ."), 1, &["queued for 173 s", "`no_path_retry 28`"]);
 }
 
 #[test]

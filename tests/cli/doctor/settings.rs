@@ -48,7 +48,7 @@ fn libvirt_reads_its_io_timeout_only_for_its_own_lockspace() {
         ONLY_FILES,
     ];
     check(&sample("--etc libvirt-explicit-leases"), 1, &said);
-    let (multipath, joined) = (overrides("37"), status(1, &[("LS", 25)]));
+    let (multipath, joined) = (overrides("35"), status(1, &[("LS", 25)]));
     for (plugin, arguments, exit) in [
         ("io_timeout=25\r\n", "--etc etc", 1),
         ("auto_disk_leases = 1\nhost_id = 1\nio_timeout = 25\nauto_disk_leases = 0\n", "--etc etc", 1),
@@ -105,7 +105,7 @@ fn the_hosted_engine_has_its_own_mount_options_and_io_timeout() {
         let files = [vdsm, ("ovirt-hosted-engine/hosted-engine.conf", conf)];
         check(&with_files("hosted-options", &files, "--etc ."), exit, &[said]);
     }
-    let (joined, multipath) = (status(1, &[(DOMAIN, 25), ("hosted-engine", 10)]), printed(&overrides("37")));
+    let (joined, multipath) = (status(1, &[(DOMAIN, 25), ("hosted-engine", 10)]), printed(&overrides("35")));
     check(&with_files("hosted-lockspace", &[("s", &joined), ("m", &multipath)], "s m"), 0, &["!queued"]);
 }
 
@@ -133,7 +133,7 @@ fn no_lease_depends_on_the_interval_of_the_pool_manager() {
     check(&sample("--etc vdsm-interval-longer"), 0, &["vdsm recommends twice the io_timeout", "!shorter"]);
     check(&sample("--etc vdsm-interval-decimal"), 0, &["!watchdog_interval"]);
     check(&sample("--etc vdsm-interval-in-irs"), 0, &["vdsm ignores watchdog_interval in the section [irs]"]);
-    let multipath = overrides("37");
+    let multipath = overrides("35");
     for (conf, exit, said) in [
         ("[Sanlock]\nio_timeout = 25\n", 1, "vdsm ignores io_timeout in the section [Sanlock]"),
         ("[sanlock]\nio_timeout = +25\n[spm]\nwatchdog_interval = 5e1\n", 0, "!watchdog_interval"),
@@ -150,7 +150,7 @@ fn no_lease_depends_on_the_interval_of_the_pool_manager() {
 #[test]
 fn values_in_effect_count_before_files() {
     let vdsm = "[sanlock]\nio_timeout = 25\n";
-    let (fitting, for_ever) = (overrides("37"), overrides("queue"));
+    let (fitting, for_ever) = (overrides("35"), overrides("queue"));
     for (in_file, running, io_timeout, exit, said) in [
         (&fitting, &fitting, 25, 0, &["!multipath (`", "!the io_timeout (`"][..]),
         (&fitting, &for_ever, 25, 1, &["multipath:7: all arrays"]),
@@ -170,7 +170,7 @@ fn values_in_effect_count_before_files() {
 
 #[test]
 fn each_output_is_judged_with_the_io_timeout_of_its_host() {
-    let (long, short, multipath) = (status(1, &[("A", 25)]), status(2, &[("B", 10)]), printed(&overrides("37")));
+    let (long, short, multipath) = (status(1, &[("A", 25)]), status(2, &[("B", 10)]), printed(&overrides("35")));
     let of_mount = "# mount -t nfs4\nfiler:/a on /my leases type nfs (rw,soft,timeo=100,retrans=3,addr=10.0.0.1)\n";
     let files = [
         ("n1/status", &*long),
@@ -188,6 +188,44 @@ fn each_output_is_judged_with_the_io_timeout_of_its_host() {
     for (arrays, exit, said) in [(1, 1, "array V0 P"), (100, 3, "multipathd show config local")] {
         let multipath = printed(&format!("devices {{\n{}}}\n", (0..arrays).map(array).collect::<String>()));
         check(&with_files("arrays-printed", &[("s", &short), ("m", &multipath)], "s m"), exit, &[said]);
+    }
+}
+
+#[test]
+fn an_array_whose_paths_fail_late_is_found_in_files_and_in_outputs() {
+    let said = ["multipath.conf:8: array ACME Disk", "queued for 153 s", "Set `fast_io_fail_tmo 5` under overrides"];
+    check(&sample("--etc late-path-failure"), 1, &said);
+    let device = |vendor: &str, product: &str, seconds: u32| {
+        format!(
+            "\tdevice {{\n\t\tvendor \"{vendor}\"\n\t\tproduct \"{product}\"\n\t\tfast_io_fail_tmo {seconds}\n\t}}\n"
+        )
+    };
+    let (store, late) = (device("DellEMC", "PowerStore", 15), device("ACME", "Disk", 60));
+    let table = store.clone() + &"\tdevice {\n\t\tvendor \"V\"\n\t\tproduct \"P\"\n\t}\n".repeat(100);
+    let named = "devices {\n device {\n  vendor DellEMC\n  product PowerStore\n }\n}\n";
+    // With io_timeout 18 the limit is 156.5 s, and 27 retries take up to 153 s with the usual timer.
+    let joined = status(1, &[(DOMAIN, 18)]);
+    for (devices, in_file, exit, said) in [
+        (store, "", 1, "array DellEMC PowerStore: when all paths are down, I/O is queued for 163 s"),
+        (device("DellEMC", "PowerStore", 5), "", 0, "!fast_io_fail_tmo"),
+        // The whole table does not show that the host has such an array.
+        (table.clone(), "", 0, "If the host may have one"),
+        (table.clone(), named, 1, "array DellEMC PowerStore"),
+        (table + &late, "", 1, "array ACME Disk"),
+    ] {
+        let running = printed(&format!("devices {{\n{devices}}}\n{}", overrides("27")));
+        let in_file = overrides("27") + in_file;
+        let files = [("etc/multipath.conf", &*in_file), ("s", &joined), ("m", &running)];
+        check(&with_files("late-in-effect", &files, "--etc etc s m"), exit, &[said]);
+    }
+}
+
+#[test]
+fn the_joined_lockspaces_show_whether_a_kill_command_needs_time() {
+    let running = printed(&overrides("queue"));
+    for (lockspaces, retries) in [(&[("lvm_vg", 19)][..], 27), (&[("lvm_vg", 19), (DOMAIN, 19)], 28)] {
+        let files = [("s", &*status(1, lockspaces)), ("m", &running)];
+        check(&with_files("retries-of-lvm", &files, "s m"), 1, &[&format!("`no_path_retry {retries}`")]);
     }
 }
 

@@ -117,8 +117,10 @@ fn etc(name: &str, files: &[(&str, &str)]) -> (Option<i32>, String) {
 
 #[test]
 fn a_configuration_is_judged_and_what_was_read_is_said() {
-    let calm =
-        [("multipath.conf", "overrides {\n no_path_retry 16\n}\n"), ("sanlock/sanlock.conf", "use_watchdog = 1\n")];
+    let calm = [
+        ("multipath.conf", "overrides {\n no_path_retry 16\n fast_io_fail_tmo 5\n}\n"),
+        ("sanlock/sanlock.conf", "use_watchdog = 1\n"),
+    ];
     let (status, told) = etc("calm", &calm);
     assert_eq!(
         (status, told.as_str()),

@@ -73,7 +73,7 @@ fn harm_is_traced_to_its_own_host_and_time() {
     assert!(
         text.contains("So this start failed")
             && text.contains("`io_timeout = 10`")
-            && text.contains("Host A lost its storage. That lasted 20 seconds."),
+            && text.contains("Host A lost its storage. That lasted 23 seconds."),
         "{text}"
     );
     assert_has(&run(&desk("request"), "simulate my.toml --seed 0", 1), &["Host B asked the owner"]);
@@ -83,7 +83,7 @@ fn harm_is_traced_to_its_own_host_and_time() {
     let text = run(&desk("reinstalled-host"), "simulate my.toml --seed 11", 1);
     assert_has(
         &text,
-        &["Why it happened. io_timeout is 10 s on host C", "all hosts the same io_timeout. Set `io_timeout = 19`"],
+        &["Why it happened. io_timeout is 10 s on host C", "Set `io_timeout = 20`", "Give all hosts the same"],
     );
     assert_has(
         &run(&desk("crashes"), "gate my.toml --quick --seeds 16..20", 1),

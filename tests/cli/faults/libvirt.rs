@@ -139,7 +139,7 @@ fn a_pass_for_plain_libvirt_says_what_the_manager_did_for_it() {
         ("suspended", "destroys paused VMs", 1, "I-IMAGE is violated"),
         ("dead-host", "starts VMs on other hosts", 1, "db was down for longer"),
         ("rejoin", "rejoins lockspaces", 1, "db was down for longer"),
-        ("error", "resumes paused VMs", 0, "45 s (limit 130 s)"),
+        ("error", "resumes paused VMs", 0, "48 s (limit 130 s)"),
     ] {
         let gate = format!("gate libvirt-{file}.toml --seeds 4 --json out.json");
         let text = run(&folder, &gate, 0);
@@ -161,7 +161,7 @@ fn a_pass_for_plain_libvirt_says_what_the_manager_did_for_it() {
 fn without_a_manager_only_events_start_resume_and_join() {
     let limit = "expect.max_downtime = '400s'";
     let stop = format!("{limit}\nstorage = [{{ no_path_retry = 3, error_policy = 'stop' }}]");
-    let (outage, short_outage) = ("at = '100s', do = 'cut', lasts = '120s'", "at = '100s', do = 'cut', lasts = '45s'");
+    let (outage, short_outage) = ("at = '100s', do = 'cut', lasts = '120s'", "at = '100s', do = 'cut', lasts = '38s'");
     let (join, start) = ("at = '240s', do = 'join', host = 'B'", "at = '320s', do = 'start-vm', host = 'B'");
     let reboot = "at = '100s', do = 'power-loss', lasts = '30s'";
     for (keys, events, status) in [
@@ -170,7 +170,7 @@ fn without_a_manager_only_events_start_resume_and_join() {
         (limit, &[reboot], 1),
         (limit, &[reboot, start], 0),
         (&stop, &[short_outage], 1),
-        (&stop, &[short_outage, "at = '160s', do = 'resume-vm', host = 'A'"], 0),
+        (&stop, &[short_outage, "at = '170s', do = 'resume-vm', host = 'A'"], 0),
     ] {
         let text = run(&with_file("unmanaged", &two_hosts(keys, events)), "gate my.toml --seeds 4", status);
         assert_eq!(text.contains("I-UP is violated"), status == 1, "{text}");

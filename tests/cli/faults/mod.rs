@@ -1,6 +1,7 @@
 //! Tests what faults do to a simulated cluster.
 
 mod crowds;
+mod delays;
 mod disk;
 mod hosts;
 mod injection;

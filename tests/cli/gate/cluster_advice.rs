@@ -11,12 +11,12 @@ fn files(test: &str) -> PathBuf {
 #[ignore = "slow"]
 fn each_command_counts_the_time_to_reconnect_once() {
     let folder = files("reconnect");
-    let text = run(&folder, "what-if firmware.toml --set io_timeout=15,no_path_retry=24 --seeds 4 --json w.json", 0);
-    assert_has(&text, &["Consider io_timeout 15. It is the shortest that survives an outage of 85 s", "another wait"]);
-    assert_eq!(json(&folder.join("w.json"))["advice"]["io_timeout"], 15);
+    let text = run(&folder, "what-if firmware.toml --set io_timeout=16,no_path_retry=25 --seeds 4 --json w.json", 0);
+    assert_has(&text, &["Consider io_timeout 16. It is the shortest that survives an outage of 85 s", "another wait"]);
+    assert_eq!(json(&folder.join("w.json"))["advice"]["io_timeout"], 16);
     let tune = "tune --length 70s --product ovirt --storage iscsi --hosts 3 --release 3.8.5";
-    assert_has(&run(&folder, "simulate firmware.toml --seed 0", 1), &["outage of 85 s", "`io_timeout = 15`", tune]);
-    assert_has(&run(&folder, tune, 0), &["Set io_timeout to 15 seconds"]);
+    assert_has(&run(&folder, "simulate firmware.toml --seed 0", 1), &["outage of 85 s", "`io_timeout = 16`", tune]);
+    assert_has(&run(&folder, tune, 0), &["Set io_timeout to 16 seconds"]);
 }
 
 #[test]
@@ -25,9 +25,9 @@ fn advice_has_the_right_cause_and_the_names_of_the_product() {
     let folder = files("causes");
     for (name, parts, wrong) in [
         ("lvm-queue-no-kill-command", &["--set no_path_retry=16,kill_command=true"][..], "could not trace"),
-        ("two-storages", &["fails I/O to storage nas", "retrans=8"], "storage san"),
+        ("two-storages", &["fails I/O to storage nas", "retrans=6"], "storage san"),
         ("path-fails", &["The fault itself is the cause"], "could not trace"),
-        ("advice-hosted-nfs", &["`mnt_options=timeo=100,retrans=8`"], "mount options `soft"),
+        ("advice-hosted-nfs", &["`mnt_options=timeo=120,retrans=8`"], "mount options `soft"),
         ("advice-watchdog", &["`watchdog_fire_timeout = 90` in /etc/sanlock/sanlock.conf"], "`watchdog = 90`"),
         ("advice-multipath", &["`no_path_retry 16` under overrides"], "no_path_retry = 16"),
         ("kill-command", &["Set a kill command"], "its volumes then stay active"),

@@ -26,13 +26,13 @@ fn confirm(folder: &Path, remedy: &Value) {
 
 #[test]
 #[ignore = "slow"]
-fn one_more_retry_passes_both_files_and_each_output_says_so() {
+fn more_retries_pass_both_files_and_each_output_says_so() {
     let folder = files("both");
     let (text, remedies) = red(&folder, "two-files --seeds 18..22 --junit g.xml --report pages");
-    assert_eq!((remedies.len(), &remedies[0]["set"]), (1, &json!("no_path_retry=26")));
+    assert_eq!((remedies.len(), &remedies[0]["set"]), (1, &json!("no_path_retry=24")));
     confirm(&folder, &remedies[0]);
     for output in [&text, &read(&folder.join("g.xml")), &read(&folder.join("pages/index.html"))] {
-        assert_has(output, &["escape sanlock", "passes both scenarios", "no_path_retry 26", "--set no_path_retry=26"]);
+        assert_has(output, &["escape sanlock", "passes both scenarios", "no_path_retry 24", "--set no_path_retry=24"]);
     }
     assert_eq!(text.lines().filter(|line| line.starts_with("scenario ")).count(), 1, "{text}");
     assert!(text.starts_with("RED") && !text.contains("io_timeout = 10"), "{text}");
@@ -58,7 +58,7 @@ fn a_conflict_names_both_files_and_the_limit_that_must_give() {
 fn a_file_with_a_cure_of_its_own_is_not_given_up_for_the_conflict_of_others() {
     let folder = files("bystander");
     run(&folder, "scenario new --product ovirt --storage iscsi -o leases/", 0);
-    edit(&folder.join("leases/controller-failover.toml"), "90s", "2min");
+    edit(&folder.join("leases/controller-failover.toml"), "90s", "110s");
     let (text, remedies) = red(&folder, "leases --quick");
     let unmet = remedies[0]["unmet"].as_array().unwrap().iter().map(|it| &it["scenario"]).collect::<Vec<_>>();
     assert_eq!(unmet, ["storage-lost"], "{text}");
@@ -90,7 +90,7 @@ fn a_warning_stands_once_with_its_files() {
     let text = unwrapped(&run(&folder, "gate two-files --seeds 1 --set no_path_retry=33 --property I-EX", 0));
     assert_eq!(text.matches("I/O waits so long").count(), 1, "{text}");
     assert_has(&text, &["array, paths: Warning: I/O waits so long"]);
-    let text = run(&folder, "gate two-files --seeds 1 --set no_path_retry=26", 0);
+    let text = run(&folder, "gate two-files --seeds 1 --set no_path_retry=24", 0);
     assert!(text.contains("\npaths: To fail for such harm, add [\"kill\"]"), "{text}");
 }
 
@@ -147,7 +147,7 @@ fn a_long_io_timeout_for_sanlock_5_comes_with_its_watchdog_timeout() {
     edit(&folder.join("west/outage.toml"), "sanlock_3_8_5", "sanlock_5_1");
     edit(&folder.join("west/outage.toml"), "\"90s\"", "\"190s\"");
     let (text, remedies) = red(&folder, "west --seeds 4");
-    assert_has(&text, &["`watchdog_fire_timeout = 70`"]);
+    assert_has(&text, &["`watchdog_fire_timeout = 80`"]);
     confirm(&folder, &remedies[0]);
 }
 

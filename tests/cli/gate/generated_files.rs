@@ -124,7 +124,7 @@ fn gate_comparison_and_sweep_give_one_ruling() {
 #[ignore = "slow"]
 fn gate_what_if_and_library_agree_and_green_hides_no_harm() {
     let is_wide = is_wide();
-    let greens = map_in_parallel(0..width(4, depth(8, 300)), 2, &|| true, |number| judge_in_all_ways(number, is_wide));
+    let greens = map_in_parallel(0..width(6, depth(8, 300)), 2, &|| true, |number| judge_in_all_ways(number, is_wide));
     println!("{} of {} files are green", greens.iter().filter(|is_green| **is_green).count(), greens.len());
     assert!(greens.contains(&true) && greens.contains(&false), "{greens:?}");
 }

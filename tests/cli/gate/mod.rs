@@ -13,6 +13,7 @@ mod laws;
 mod not_exercised;
 mod one_ruling;
 mod own_files;
+mod real_hosts;
 mod second_rulings;
 mod self_tests;
 mod untested_input;

@@ -50,7 +50,7 @@ fn an_accepted_failure_does_not_hide_an_event_that_never_happens() {
 #[test]
 fn accepted_harm_is_measured_to_the_end_of_its_run() {
     let folder = cases("ruling-accepted-harm", "verdicts");
-    for (words, harm) in [("gate --quick", "over 1630 s (limit 210 s)"), ("simulate", "lasted to the end of the run")] {
+    for (words, harm) in [("gate --quick", "over 1674 s (limit 210 s)"), ("simulate", "lasted to the end of the run")] {
         let output = run(&folder, &format!("{words} accepted-downtime.toml --seeds 2"), 0);
         assert_has(&output, &["down", harm]);
     }

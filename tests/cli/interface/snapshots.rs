@@ -275,18 +275,19 @@ fn tune_recommends_from_an_assumption() {
               same place. nfs(5) warns that `soft` can corrupt data silently. Use it only if
               the mount holds nothing but leases and VM disks with `cache='none'` and
               `error_policy='stop'`.
-            * For multipath, set `no_path_retry 21` under overrides, and set
-              `polling_interval 5` under defaults, in a file in /etc/multipath/conf.d. With
-              `queue` or a no_path_retry above 23, hosts can be reset. But if hosts boot
-              from the SAN, give that boot disk `no_path_retry queue` under multipaths.
+            * For multipath, set `no_path_retry 20` under overrides with `fast_io_fail_tmo
+              5` beside it, and set `polling_interval 5` under defaults, in a file in
+              /etc/multipath/conf.d. With `queue` or a no_path_retry above 21, hosts can be
+              reset. But if hosts boot from the SAN, give that boot disk `no_path_retry
+              queue` under multipaths.
 
-            Not tested. The advice is calculated, and adds no safety margin. It assumes
-            io_timeout 10 today, a watchdog timeout of 60 s, sanlock 3.8.5, and no hosted
-            engine in oVirt. oVirt's developers have tested oVirt only with io_timeout 10.
-            If oVirt skips fencing for a host with a live lease, it then also spares a dead
-            host, whose VMs without a lease stay down. So set
-            `HostStorageLeaseAliveCheckingInterval = 156`. To simulate the advice, describe
-            your cluster, as in `--product ovirt --storage nfs`.
+            Not tested. The advice is calculated. It assumes io_timeout 10 today, a watchdog
+            timeout of 60 s, sanlock 3.8.5, and no hosted engine in oVirt. oVirt's
+            developers have tested oVirt only with io_timeout 10. If oVirt skips fencing for
+            a host with a live lease, it then also spares a dead host, whose VMs without a
+            lease stay down. So set `HostStorageLeaseAliveCheckingInterval = 156`. To
+            simulate the advice, describe your cluster, as in `--product ovirt --storage
+            nfs`.
             To write a file that tests this advice, run (for Incus, add --lvm):
             leaselab tune --outages 12 --length lognormal:8s:1 --scenario outage.toml
         "#]],
@@ -332,18 +333,18 @@ fn tune_recommends_from_logs() {
               same place. nfs(5) warns that `soft` can corrupt data silently. Use it only if
               the mount holds nothing but leases and VM disks with `cache='none'` and
               `error_policy='stop'`.
-            * For multipath, set `no_path_retry 37` under overrides, and set
-              `polling_interval 5` under defaults, in a file in /etc/multipath/conf.d. With
-              `queue` or a no_path_retry above 37, hosts can be reset. But if hosts boot
-              from the SAN, give that boot disk `no_path_retry queue` under multipaths.
+            * For multipath, set `no_path_retry 35` under overrides with `fast_io_fail_tmo
+              5` beside it, and set `polling_interval 5` under defaults, in a file in
+              /etc/multipath/conf.d. With `queue` or a no_path_retry above 35, hosts can be
+              reset. But if hosts boot from the SAN, give that boot disk `no_path_retry
+              queue` under multipaths.
 
-            Not tested. The advice is calculated, and adds no safety margin. It assumes a
-            watchdog timeout of 60 s, sanlock 3.8.5, and no hosted engine in oVirt. oVirt's
-            developers have tested oVirt only with io_timeout 10. If oVirt skips fencing for
-            a host with a live lease, it then also spares a dead host, whose VMs without a
-            lease stay down. So set `HostStorageLeaseAliveCheckingInterval = 300`. To
-            simulate the advice, describe your cluster, as in `--product ovirt --storage
-            nfs`.
+            Not tested. The advice is calculated. It assumes a watchdog timeout of 60 s,
+            sanlock 3.8.5, and no hosted engine in oVirt. oVirt's developers have tested
+            oVirt only with io_timeout 10. If oVirt skips fencing for a host with a live
+            lease, it then also spares a dead host, whose VMs without a lease stay down. So
+            set `HostStorageLeaseAliveCheckingInterval = 300`. To simulate the advice,
+            describe your cluster, as in `--product ovirt --storage nfs`.
             8.4 minutes of logs show what happened, but not how often it happens. sanlock
             logs nothing while all is well, so logs can cover more time than their lines
             show. If yours do, state that time, as in `--observed 365d`. Logs of more hosts
@@ -375,14 +376,15 @@ fn what_if_compares_two_timeouts() {
             No run had a host reset or two owners of a lease.
 
             What to do. Consider io_timeout 51. It is the shortest that survives an outage
-            of 300 s, whenever it starts. The price is a slower failover: a dead host's
-            lease is free after about 469 s instead of 141 s. With multipath, also set
-            `no_path_retry 68` under overrides, and set `polling_interval 5` under defaults,
-            in a file in /etc/multipath/conf.d. If oVirt skips fencing for a host with a
-            live lease, it then also spares a dead host, whose VMs without a lease stay
-            down. So set `HostStorageLeaseAliveCheckingInterval = 612`. Never change the
-            io_timeout host by host, or two hosts can own one lease. `leaselab tune` says
-            where to set it, and how.
+            of 300 s with 5 s to spare, whenever it starts. The price is a slower failover:
+            a dead host's lease is free after about 469 s instead of 141 s. With multipath,
+            also set `no_path_retry 66` under overrides with `fast_io_fail_tmo 5` beside it,
+            and set `polling_interval 5` under defaults, in a file in /etc/multipath/conf.d.
+            If oVirt skips fencing for a host with a live lease, it then also spares a dead
+            host, whose VMs without a lease stay down. So set
+            `HostStorageLeaseAliveCheckingInterval = 612`. Never change the io_timeout host
+            by host, or two hosts can own one lease. `leaselab tune` says where to set it,
+            and how.
             Warning: with sanlock 5.1.1, do not use an io_timeout above 29. That release has
             a bug: a host that has just joined the cluster can then take the lease of a
             healthy host even without a fault, and both keep it. This can happen with oVirt

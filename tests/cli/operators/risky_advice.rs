@@ -597,7 +597,7 @@ const OF_DOCTOR_AND_TUNE: &[Advice] = &[
         words: "So first shut down the VMs and anything else that uses leases, and stop the lockspace",
         evidence: "the recommended io_timeout is not the present one",
         source: "the scenario mixed-io-timeouts",
-        input: |_, evidence| format!("tune --length 75s --io-timeout {}", if evidence { 10 } else { 13 }),
+        input: |_, evidence| format!("tune --length 75s --io-timeout {}", if evidence { 10 } else { 14 }),
     },
 ];
 

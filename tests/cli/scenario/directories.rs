@@ -21,11 +21,19 @@ const CLUSTERS: [(&str, &str); 11] = [
     ("ovirt-hosted", "nfs"),
 ];
 
-/// Writes the remedy of a red gate into `cluster.toml`, and gates the directory with other seeds.
-fn follow_remedy(folder: &Path, seeds: u64) {
-    run(folder, &format!("gate leases --seeds {seeds} --json red.json --force"), 1);
+/// Writes the remedy of a red gate into `cluster.toml`, and gates the directory with other seeds. `has_price`: whether no
+/// safe wait outlasts the leases, so that `storage-lost` needs the longer limit that the remedy names.
+fn follow_remedy(folder: &Path, seeds: u64, has_price: bool) {
+    let text = run(folder, &format!("gate leases --seeds {seeds} --json red.json --force"), 1);
     let (remedies, file) = (json(&folder.join("red.json"))["remedies"].clone(), folder.join("leases/cluster.toml"));
-    assert!(remedies.as_array().unwrap().len() == 1 && remedies[0]["unmet"] == serde_json::json!([]), "{remedies}");
+    let unmet = remedies[0]["unmet"].as_array().unwrap();
+    assert_eq!((remedies.as_array().unwrap().len(), unmet.len()), (1, usize::from(has_price)), "{remedies}");
+    if has_price {
+        assert_has(&text, &["No safe wait outlasts the leases", "storage-lost needs a max_downtime"]);
+        let lost = folder.join("leases/storage-lost.toml");
+        let limit = &unmet[0]["needed_max_downtime_seconds"];
+        std::fs::write(&lost, format!("{}max_downtime = '{limit}s'\n", read(&lost))).unwrap();
+    }
     let settings = remedies[0]["set"].as_str().unwrap().parse::<Settings>().unwrap();
     let old = load_file(&file).unwrap();
     let new = old.to_judge_with(&settings).unwrap();
@@ -58,10 +66,18 @@ fn each_directory_is_green_with_its_remedy_and_survives_with_the_timeouts_of_tun
         let folder = folder(&format!("directory-{product}-{storage}-{release}"));
         let (options, seeds) = (format!("--product {product} --storage {storage} --release {release}"), depth(6, 40));
         run(&folder, &format!("scenario new {options} -o leases/"), 0);
-        let (files, tuned) =
-            ("leases/controller-failover.toml leases/storage-lost.toml", timeouts_of_tune(&folder, &options));
-        run(&folder, &format!("gate {files} --seeds {seeds} --fail-fast --set {tuned}"), 0);
-        follow_remedy(&folder, seeds);
+        let has_price = product.starts_with("ovirt") && storage == "nfs";
+        // With that price, the tuned settings must still prevent the reset.
+        let lost = read(&folder.join("leases/storage-lost.toml")).replace("cluster.toml", "leases/cluster.toml");
+        let limit = if has_price { "max_downtime = '10min'\n" } else { "" };
+        std::fs::write(folder.join("lost.toml"), lost + limit).unwrap();
+        let tuned = timeouts_of_tune(&folder, &options);
+        run(
+            &folder,
+            &format!("gate leases/controller-failover.toml lost.toml --seeds {seeds} --fail-fast --set {tuned}"),
+            0,
+        );
+        follow_remedy(&folder, seeds, has_price);
     }
 }
 
@@ -106,7 +122,7 @@ fn an_imported_cluster_is_green_with_its_remedy() {
         let files = root().join("tests/data").join(name);
         let written = leaselab_in(&folder, &["scenario", "import", files.to_str().unwrap(), "-o", "leases/"]);
         assert_has(&crate::support::stdout(&written), &["leaselab gate leases"]);
-        follow_remedy(&folder, 4);
+        follow_remedy(&folder, 4, false);
     }
 }
 

@@ -115,7 +115,7 @@ fn expect_edits_only_the_including_file() {
 fn the_library_reads_both_files() {
     let folder = with_files("library", OUTAGE);
     let gate = |settings| leaselab::Gate::new([&folder]).seeds(0..1).set(settings).run().unwrap().is_green();
-    assert!(!gate("io_timeout=10") && gate("io_timeout=16,no_path_retry=26"));
+    assert!(!gate("io_timeout=10") && gate("io_timeout=19,no_path_retry=28"));
     let parsed = load_file(&folder.join("my.toml")).unwrap();
     assert!(!leaselab::Gate::new([parsed]).seeds(0..1).run().unwrap().is_green());
 }

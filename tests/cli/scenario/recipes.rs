@@ -6,14 +6,14 @@ use crate::support::{
 
 /// Each recipe, with words of the headline as it is, and with its remedy. `None`: it has no remedy.
 pub(crate) const RECIPES: [(&str, &str, Option<&str>); 12] = [
-    ("controller-failover", "vm1 was killed", Some("runs, for up to 90 s")),
+    ("controller-failover", "vm1 was killed", Some("runs, for up to 10")),
     ("migration-in-outage", "vm1 was killed", Some("down in all")),
     ("management-network-lost", "vm1 was down", Some("No invariant was violated")),
     ("wrong-confirmation", "Two copies of vm1 wrote", Some("No invariant was violated")),
     ("endless-queue", "The watchdog reset node1", Some("sanlock killed")),
     ("host-dies", "vm1 was down", None),
     ("package-upgrade", "node1 wrote to volume vg0/data after", Some("No invariant was violated")),
-    ("lvm-controller-failover", "node1 lost the lock", Some("runs, for up to 90 s")),
+    ("lvm-controller-failover", "node1 lost the lock", Some("runs, for up to 10")),
     ("lvm-paths-lost", "The watchdog reset node1", Some("sanlock took the lock")),
     ("lvm-watchdog-off", "node1 wrote to volume vg0/data after", Some("The watchdog reset")),
     ("lvm-rolling-reboot", "vg0/data was down", Some("No invariant was violated")),
@@ -90,7 +90,8 @@ fn the_timeouts_of_the_remedies_are_those_of_tune() {
     {
         let text = stdout(&leaselab(&["scenario", "new", name]));
         let value = |key| text.lines().find_map(|line| line.strip_prefix(&format!("# remedy: {key} = "))).expect(name);
-        let advice = stdout(&leaselab(&format!("tune --length 90s {option}")));
+        // iSCSI needs 15 s to reconnect.
+        let advice = stdout(&leaselab(&format!("tune --length 105s {option}")));
         assert!(advice.contains(&format!("`--sanlock-timeout {}`", value("io_timeout"))), "{advice}");
         assert!(advice.contains(&format!("`no_path_retry {}`", value("no_path_retry"))), "{advice}");
     }

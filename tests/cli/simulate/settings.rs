@@ -34,20 +34,25 @@ fn parse(text: &str) -> Result<Scenario, String> {
 #[test]
 fn no_path_retry_decides_when_multipath_fails() {
     for (text, same) in [
-        ("[cluster]\nno_path_retry = 24", "[[storage]]\nfails_after = '120s..130s'"),
-        ("[[storage]]\nno_path_retry = 'fail'", "[[storage]]\nfails_after = '0s..10s'"),
+        ("[cluster]\nno_path_retry = 24", "[[storage]]\nfails_after = '130s..138s'"),
+        ("[cluster]\nfast_io_fail_tmo = 15", "[[storage]]\nfails_after = '100s..108s'"),
+        (
+            "[cluster]\nno_path_retry = 4\npolling_interval = 10\n[[storage]]\n[[storage]]\npolling_interval = 2",
+            "[[storage]]\nfails_after = '50s..58s'\n[[storage]]\nfails_after = '18s..26s'",
+        ),
+        ("[[storage]]\nno_path_retry = 'fail'", "[[storage]]\nfails_after = '10s..18s'"),
         (
             "[cluster]\nno_path_retry = 'queue'\n[[storage]]\n[[storage]]\nno_path_retry = 4\n[[storage]]\nkind = 'nfs'",
-            "[[storage]]\nkind = 'hard'\n[[storage]]\nfails_after = '20s..30s'\n[[storage]]\nkind = 'nfs'",
+            "[[storage]]\nkind = 'hard'\n[[storage]]\nfails_after = '30s..38s'\n[[storage]]\nkind = 'nfs'",
         ),
     ] {
         assert_eq!(parse(text).unwrap().storages, parse(same).unwrap().storages, "{text}");
     }
     for (text, expected) in [
         ("[cluster]\nno_path_retry = -1", "\"fail\" or \"queue\", found -1"),
-        ("[[storage]]\nno_path_retry = 4\nfails_after = '1s'", "either this key or fails_after"),
+        ("[cluster]\nfast_io_fail_tmo = 0", "found 0"),
         ("[[storage]]\nno_path_retry = 4\nkind = 'nfs'", "kind = \"multipath\""),
-        ("[cluster]\nno_path_retry = 4\n[[storage]]\nfails_after = '1s'", "without its own fails_after"),
+        ("[cluster]\nno_path_retry = 4\n[[storage]]\nno_path_retry = 5", "without its own no_path_retry"),
     ] {
         let error = parse(text).unwrap_err();
         assert!(error.starts_with("x.toml:2: ") && error.contains(expected), "{error}");
@@ -73,9 +78,9 @@ fn a_setting_wins_over_the_file_and_keeps_its_demands() {
 fn the_gate_follows_the_settings_and_each_way_to_repeat_a_run_has_them() {
     let folder = folder("settings");
     std::fs::write(folder.join("own.toml"), STRICT).unwrap();
-    let green = leaselab_in(&folder, "gate own.toml --quick FEW --set io_timeout=15 --set no_path_retry=24");
+    let green = leaselab_in(&folder, "gate own.toml --quick FEW --set io_timeout=16 --set no_path_retry=24");
     assert_eq!(green.status.code(), Some(0), "{}", printed(&green));
-    assert!(unwrapped(&stdout(&green)).contains("io_timeout=15,no_path_retry=24"));
+    assert!(unwrapped(&stdout(&green)).contains("io_timeout=16,no_path_retry=24"));
 
     let red = stdout(&leaselab_in(&folder, "gate own.toml --quick FEW --set io_timeout=7")).replace("\\\n", "");
     let again = red.lines().find_map(|line| line.strip_prefix("Again: ")).expect(&red);

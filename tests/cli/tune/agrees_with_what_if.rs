@@ -191,7 +191,7 @@ static IMPORTED: LazyLock<(PathBuf, String, String)> = LazyLock::new(|| {
 #[ignore = "slow"]
 fn this_moment_and_an_outage_like_it_are_told_apart() {
     let (folder, terminal, page) = &*IMPORTED;
-    assert!(terminal.contains("Consider io_timeout 25.") && terminal.contains("no_path_retry 37"), "{terminal}");
+    assert!(terminal.contains("Consider io_timeout 25.") && terminal.contains("no_path_retry 35"), "{terminal}");
     assert!(page.contains("An io_timeout of 25 s instead of 10 s"));
     assert!(page.contains("Not recommended: 20 s, which was enough only at this moment"));
     let told = run(folder, &format!("what-if i.toml --set io_timeout=20 --seeds {} --json w.json", depth(15, 100)));

@@ -161,8 +161,8 @@ fn a_dangerous_multipath_setting_is_the_headline() {
     for (arguments, headline) in [
         (format!("{LOGS} --no-path-retry 40"), "no_path_retry 40 can reset hosts: lower it to 16 now"),
         (format!("{LOGS} --no-path-retry queue"), "no_path_retry queue can reset hosts: lower it to 16 now"),
-        (format!("{LOGS} --no-path-retry 37"), "no_path_retry 37 can reset hosts until io_timeout is 25"),
-        ("--no-path-retry queue --io-timeout 20".to_owned(), "no_path_retry queue can reset hosts: lower it to 31 now"),
+        (format!("{LOGS} --no-path-retry 35"), "no_path_retry 35 can reset hosts until io_timeout is 25"),
+        ("--no-path-retry queue --io-timeout 20".to_owned(), "no_path_retry queue can reset hosts: lower it to 29 now"),
         (
             "ROOT/tests/data/samples/incident/node2.renewal --outages 1 --length 8s --no-path-retry 16".to_owned(),
             "Lower no_path_retry to 9 before you set io_timeout 5",
@@ -172,7 +172,7 @@ fn a_dangerous_multipath_setting_is_the_headline() {
         assert_eq!(status, Some(1), "{text}");
         assert!(text.starts_with(headline) && page.contains(&format!("<h1>{headline}</h1>")), "{text}");
     }
-    for fitting in ["fail", "19"] {
+    for fitting in ["fail", "17"] {
         let (status, text) = without_page(&format!("{LOGS} --no-path-retry {fitting}"));
         assert!(status == Some(0) && text.contains("outages. Consider io_timeout 25"), "{text}");
     }
@@ -188,9 +188,9 @@ fn the_current_io_timeout_can_be_stated() {
 
 #[test]
 fn each_product_gets_its_setting_and_a_limit_is_called_one() {
-    let (_, text, page) = with_page("tune-products", "--length 88s --verbose");
+    let (_, text, page) = with_page("tune-products", "--length 84s --verbose");
     for part in
-        ["LVM and Incus", "--sanlock-timeout 15", "explain new-timeout", "no_path_retry 25", "no_path_retry above 25"]
+        ["LVM and Incus", "--sanlock-timeout 15", "explain new-timeout", "no_path_retry 23", "no_path_retry above 23"]
     {
         assert!(text.contains(part) && page.contains(part), "{part}: {text}");
     }
@@ -220,8 +220,8 @@ const ABOVE_29: &str = "do not use an io_timeout above 29";
 fn warnings_accompany_the_advice() {
     let incus = "Incus keeps the disks of VMs active in shared mode";
     for (arguments, io_timeout, expected) in [
-        ("--length 172s", 29, &[][..]),
-        ("--length 173s", 30, &[ABOVE_29]),
+        ("--length 168s", 29, &[][..]),
+        ("--length 169s", 30, &[ABOVE_29]),
         ("--length 20s --io-timeout 31", 31, &[ABOVE_29]),
     ] {
         let folder = folder("tune-warnings");

@@ -79,12 +79,15 @@ fn four_printed_commands_lead_to_a_red_and_a_green_gate() {
         let folder = folder(name);
         let next = |command: &str| {
             let text = run(&folder, command, 0);
-            assert!(text.lines().count() <= 37 && text.lines().all(|line| line.len() <= 80), "{text}");
+            assert!(text.lines().count() <= 38 && text.lines().all(|line| line.len() <= 80), "{text}");
             assert!(text.starts_with("With io_timeout 10, an outage of 90 s "), "{text}");
             let parts = if command.contains("--scenario") {
                 ["too long to survive", "a test that passes still reports"]
             } else {
-                ["`no_path_retry 26` under overrides", "`polling_interval 5` under defaults"]
+                [
+                    if option.is_empty() { "`no_path_retry 24`" } else { "`no_path_retry 23`" },
+                    "`polling_interval 5` under defaults",
+                ]
             };
             for part in parts {
                 assert!(unwrapped(&text).contains(part), "{text}");
@@ -106,26 +109,26 @@ fn four_printed_commands_lead_to_a_red_and_a_green_gate() {
 #[test]
 fn whole_seconds_are_searched_up_to_a_stated_limit() {
     for (arguments, advised) in [
-        ("--length 75s", 13),
-        ("--outages 4 --length 75s", 13),
+        ("--length 75s", 14),
+        ("--outages 4 --length 75s", 14),
         ("--outages 4 --length 200s", 34),
         ("--length 10s..120s", 21),
-        ("--length 358s", 60),
+        ("--length 354s", 60),
         ("--length 75s --io-timeout 20", 20),
     ] {
         assert_eq!(json_of(&format!("tune {arguments}"))["recommended"], advised, "{arguments}");
     }
     assert!(!text_of("tune --outages 4 --length 75s --io-timeout 20").contains("shortest"));
-    assert!(text_of("tune --length 75s --quiet").ends_with("lease. Set io_timeout to 13 seconds."));
+    assert!(text_of("tune --length 75s --quiet").ends_with("lease. Set io_timeout to 14 seconds."));
     let folder = folder("tune-limit");
-    let text = run(&folder, "tune --length 359s --lvm --scenario s.toml", 1);
+    let text = run(&folder, "tune --length 355s --lvm --scenario s.toml", 1);
     assert!(text.contains("no io_timeout up to 60 seconds") && !folder.join("s.toml").exists(), "{text}");
     is_misuse("tune --length lognormal:8s:1", &["expected a longest outage"]);
 }
 
 #[test]
 fn an_accepted_loss_is_named_in_the_first_lines() {
-    let text = text_of("tune --outages 2 --length 120s --verbose");
+    let text = text_of("tune --outages 0.5 --length 120s --verbose");
     assert!(text.contains("to 20 seconds. It does not survive every outage of 120 s; io_timeout 21 does."), "{text}");
     assert!(text.contains("what-if vm-storage-loss --outage 120s"), "{text}");
 }
@@ -134,11 +137,15 @@ fn an_accepted_loss_is_named_in_the_first_lines() {
 #[ignore = "slow"]
 fn what_if_gives_the_advice_of_tune_without_a_false_superlative() {
     let what_if = |rest: &str| json_of(&format!("what-if vm-storage-loss --seeds 20 --outage {rest}"));
-    let found = what_if("75s --set io_timeout=10 --set io_timeout=15 --set io_timeout=13");
-    assert_eq!(found["answer"], "io_timeout=15 and io_timeout=13 do equally well, and better than io_timeout=10");
-    assert_eq!(found["advice"]["io_timeout"], 13);
+    let found = what_if("75s --set io_timeout=10 --set io_timeout=15 --set io_timeout=14");
+    assert_eq!(found["answer"], "io_timeout=15 and io_timeout=14 do equally well, and better than io_timeout=10");
+    assert_eq!(found["advice"]["io_timeout"], 14);
     assert!(found["harm"].to_string().contains("a VM was killed 15 times in 20 runs"), "{found}");
-    let found = what_if("120s --set io_timeout=20,no_path_retry=31 --set io_timeout=24,no_path_retry=39");
+    let found = what_if("120s --set io_timeout=20 --set io_timeout=24,no_path_retry=39");
+    assert!(
+        found["warnings"].to_string().contains("Only with io_timeout=24,no_path_retry=39 do hosts need"),
+        "{found}"
+    );
     assert_eq!((&found["columns"][0]["is_enough"], &found["advice"]["io_timeout"]), (&false.into(), &21.into()));
     assert!(
         found["columns"][1]["can_reset_hosts"] == true && found["best"] != found["columns"][1]["settings"],
@@ -181,12 +188,14 @@ fn too_low_a_no_path_retry_is_named() {
     let folder = folder("doctor-retries");
     std::fs::create_dir(folder.join("sysconfig")).expect("it can be made");
     std::fs::write(folder.join("sysconfig/lvmlockd"), "OPTIONS=\"--sanlock-timeout 15\"\n").expect("it can be written");
-    for (interval, retries, status) in [(5, "4", 1), (5, "fail", 1), (5, "24", 0), (2, "24", 1), (10, "12", 0)] {
+    for (interval, retries, status) in [(5, "4", 1), (5, "fail", 1), (5, "23", 0), (2, "24", 1), (10, "11", 0)] {
+        // The kill command needs I/O to fail within 131 s, of which 18 s pass before and after the retries.
+        let advised = (131 - 18) / interval;
         let text =
             format!("defaults {{\n polling_interval {interval}\n}}\noverrides {{\n no_path_retry {retries}\n}}\n");
         std::fs::write(folder.join("multipath.conf"), text).expect("it can be written");
         let text = run(&folder, "doctor --etc .", status);
-        assert_eq!(text.contains(&format!("Set `no_path_retry {}`", 120 / interval + 1)), status == 1, "{text}");
+        assert_eq!(text.contains(&format!("Set `no_path_retry {advised}`")), status == 1, "{text}");
     }
     let text = text_of("tune --length 75s --io-timeout 15 --no-path-retry 4");
     assert!(text.starts_with("With no_path_retry 4, I/O can fail") && text.contains("too low"), "{text}");

@@ -231,3 +231,27 @@ fn the_last_check_notices_a_lockspace_that_has_kept_its_io_timeout() {
         assert_eq!(checks.iter().all(|check| host.run(check).is_ok()), passes, "{lines}");
     }
 }
+
+#[test]
+fn the_steps_give_an_array_the_timer_that_the_advice_assumes() {
+    let site = Site::new(Product::Ovirt, Transport::Iscsi, 2, ProfileName::Sanlock385);
+    let advice = Advice::of("carried-timer", site, "--length 100s");
+    let new_host = |protocol| {
+        let mut host = Host::new("carried-timer", site);
+        let array = "devices {\n device {\n  vendor V\n  product P\n  fast_io_fail_tmo 15\n }\n}\n";
+        std::fs::write(host.folder.join("etc/multipath/conf.d/array.conf"), array).unwrap();
+        host.protocol = protocol;
+        host.boot();
+        host
+    };
+    let fails_check = |failed: Vec<String>| failed.iter().any(|it| it.contains("'.fast_io_fail_tmo 5'"));
+
+    let mut host = new_host("");
+    assert!(host.settings()[0].ends_with("fast_io_fail_tmo=15"));
+    assert_eq!(advice.carry_out(&mut host, "nothing at all"), [""; 0]);
+    assert!(host.settings()[0].ends_with("fast_io_fail_tmo=5"));
+    // The line in `defaults` must not satisfy the check.
+    assert!(fails_check(advice.carry_out(&mut new_host(""), "zz-fast_io_fail_tmo")));
+    let protocol = "\tprotocol {\n\t\ttype \"scsi:iscsi\"\n\t\tfast_io_fail_tmo 60\n\t}\n";
+    assert!(fails_check(advice.carry_out(&mut new_host(protocol), "nothing at all")));
+}

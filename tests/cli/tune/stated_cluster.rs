@@ -24,7 +24,8 @@ fn check(text: &str, has: &[&str], lacks: &[&str]) {
 
 #[track_caller]
 fn assert_is_short(text: &str) {
-    assert!(text.lines().count() <= 41 && text.lines().all(|line| line.len() <= 80), "{text}");
+    let of_price = if unwrapped(text).contains("No safe wait outlasts the leases") { 3 } else { 0 };
+    assert!(text.lines().count() <= 41 + of_price && text.lines().all(|line| line.len() <= 80), "{text}");
 }
 
 /// Whether one of the first seeds of a file fails with some settings, as a gate runs it.
@@ -45,12 +46,12 @@ fn a_hosted_engine_on_nfs_gets_settings_steps_and_a_gate() {
     assert_is_short(&text);
     let has = [
         "an outage of 100 s kills each VM",
-        "Set `io_timeout = 19` under [sanlock] in /etc/vdsm/vdsm.conf.d/zz-io_timeout.conf (required)",
-        "`watchdog_interval = 38` under [spm] in /etc/vdsm/vdsm.conf.d/zz-watchdog_interval.conf (recommended)",
+        "Set `io_timeout = 21` under [sanlock] in /etc/vdsm/vdsm.conf.d/zz-io_timeout.conf (required)",
+        "`watchdog_interval = 42` under [spm] in /etc/vdsm/vdsm.conf.d/zz-watchdog_interval.conf (recommended)",
         // The engine refuses both as mount options.
-        "Set Timeout 190 in each domain's Custom Connection Parameters (required)",
-        "Set Retransmissions 7 in the same place (required)",
-        "`mnt_options=timeo=190,retrans=7` in /etc/ovirt-hosted-engine/hosted-engine.conf",
+        "Set Timeout 210 in each domain's Custom Connection Parameters (required)",
+        "Set Retransmissions 6 in the same place (required)",
+        "`mnt_options=timeo=210,retrans=6` in /etc/ovirt-hosted-engine/hosted-engine.conf",
         "oVirt's developers have tested oVirt only with io_timeout 10.",
         "a test that passes still reports killed VMs",
     ];
@@ -83,9 +84,9 @@ fn libvirt_gets_both_places_of_the_io_timeout_and_a_boot_disk_keeps_its_queue() 
     assert_is_short(&text);
     let has = [
         "15 s to reconnect after the outage (measured on one test cluster",
-        "With auto_disk_leases, set `io_timeout = 20` in /etc/libvirt/qemu-sanlock.conf",
-        "joins at boot to `sanlock client add_lockspace -o 20`",
-        "`no_path_retry 31` under overrides in /etc/multipath/conf.d/zz-no_path_retry.conf (required)",
+        "With auto_disk_leases, set `io_timeout = 21` in /etc/libvirt/qemu-sanlock.conf",
+        "joins at boot to `sanlock client add_lockspace -o 21`",
+        "`no_path_retry 30` under overrides in /etc/multipath/conf.d/zz-no_path_retry.conf (required)",
         "boot disk `no_path_retry queue` under multipaths",
     ];
     let lacks = ["vdsm", "oVirt", "timeo="];
@@ -104,16 +105,16 @@ fn no_setting_is_safe_if_sanlock_5_needs_an_io_timeout_of_30() {
         run(&folder, &format!("tune --product ovirt --storage iscsi --hosts 2 --release 5.1.1 {rest}"), status)
     };
     let text = tune("--length 240s --scenario o.toml --json t.json --report p.html", 1);
-    let has = ["No setting is safe", "of 24 simulated joins", "`--length 157s`", "`--watchdog 90`"];
+    let has = ["No setting is safe", "of 24 simulated joins", "`--length 153s`", "`--watchdog 90`"];
     check(&text, &has, &["Set io_timeout", "vdsm.conf"]);
-    check(&read(&folder.join("p.html")), &["No setting is safe", "back within 157 s"], &["vdsm.conf"]);
+    check(&read(&folder.join("p.html")), &["No setting is safe", "back within 153 s"], &["vdsm.conf"]);
     assert!(json(&folder.join("t.json"))["recommended"].is_null() && !folder.join("o.toml").exists());
     // Two owners are too rare here for a few runs.
-    check(&tune("--length 158s", 1), &["need io_timeout 30"], &[]);
-    check(&tune("--length 400s", 1), &["No setting is safe", "`--length 157s`"], &[]);
+    check(&tune("--length 154s", 1), &["need io_timeout 30"], &[]);
+    check(&tune("--length 400s", 1), &["No setting is safe", "`--length 153s`"], &[]);
     if is_deep() {
-        check(&tune("--length 157s", 0), &["Set io_timeout to 29", "host_status"], &[]);
-        check(&tune("--length 240s --watchdog 90", 0), &["Set io_timeout to 43"], &[]);
+        check(&tune("--length 153s", 0), &["Set io_timeout to 29", "host_status"], &[]);
+        check(&tune("--length 240s --watchdog 90", 0), &["Set io_timeout to 44"], &[]);
         check(
             &tune("--length 60s --io-timeout 40", 0),
             &["Set io_timeout to 29", "Today's io_timeout is not safe"],
@@ -128,8 +129,9 @@ fn a_mount_outlasts_the_outages_that_the_leases_survive_and_ends_before_a_reset(
         let setting = Setting::new(f64::from(io_timeout));
         let seconds = Wait::Nfs(fitting_mount(&setting)).seconds();
         assert!((setting.survives().max(90.0)..=setting.longest_queue()).contains(&seconds), "{io_timeout}: {seconds}");
-        let queued = Wait::of_multipath(&setting).seconds();
-        assert_eq!(seconds.min(queued) > setting.lost_after(), (11..=18).contains(&io_timeout), "{io_timeout}");
+        assert_eq!(setting.is_outlasted_by(seconds), io_timeout <= 18, "{io_timeout}");
+        let queued = Wait::of_multipath(&setting, false).after_renewal();
+        assert_eq!(setting.is_outlasted_by(queued), io_timeout <= 19, "{io_timeout}");
     }
 }
 
@@ -143,7 +145,7 @@ fn the_quick_answer_says_what_it_has_assumed() {
         "boot disk",
         "oVirt's developers have tested oVirt only with io_timeout 10",
         "sanlock 3.8.5, no hosted engine in oVirt",
-        "on one iSCSI test cluster",
+        "up to 15 s on iSCSI",
         "`--product ovirt --storage nfs`",
     ];
     check(&text, &has, &["mount option", "into maintenance"]);
@@ -267,7 +269,7 @@ fn the_watchdog_is_set_and_verified_while_all_hosts_are_out() {
 #[test]
 fn the_check_of_a_plan_fails_if_the_watchdog_was_not_raised() {
     let folder = folder("stated-check");
-    let text = advice(&folder, "--length 180s --product ovirt --storage nfs --release 5.1.1 --watchdog 70");
+    let text = advice(&folder, "--length 150s --product ovirt --storage nfs --release 5.1.1 --watchdog 70");
     check(&text, &["leaselab doctor --etc /etc sanlock.out"], &[]);
     assert_order(&text, &["Edit each domain", "put all old values back", "its old Timeout and Retransmissions"]);
     for (seconds, exit) in [(60, 1), (70, 0)] {
@@ -295,7 +297,7 @@ fn another_watchdog_needs_a_sanlock_after_3_8_5() {
 #[test]
 #[ignore = "slow"]
 fn a_queue_that_ends_within_the_outage_must_change() {
-    let text = advice(&folder("stated-fail"), "--length 40s --product lvm --storage iscsi --no-path-retry fail");
+    let text = advice(&folder("stated-fail"), "--length 30s --product lvm --storage iscsi --no-path-retry fail");
     check(
         &text,
         &["`no_path_retry 16` under overrides in /etc/multipath/conf.d/zz-no_path_retry.conf (required)"],
@@ -357,7 +359,7 @@ fn a_shorter_watchdog_requires_a_shorter_queue() {
     let options = "--length 30s --product ovirt --storage iscsi --watchdog 30 --release 5.1.1 --scenario o.toml";
     let old = "io_timeout=10,no_path_retry=16,watchdog=60";
     let has = [
-        "`no_path_retry 14` under overrides in /etc/multipath/conf.d/zz-no_path_retry.conf (required)",
+        "`no_path_retry 12` under overrides in /etc/multipath/conf.d/zz-no_path_retry.conf (required)",
         "`no_path_retry 16` today",
         "instead of 141 s",
         old,

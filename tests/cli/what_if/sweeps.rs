@@ -27,11 +27,12 @@ fn standings(points: &[Value]) -> Vec<&str> {
 #[ignore = "slow"]
 fn the_edge_is_the_advice_of_tune_and_each_bad_point_can_be_repeated() {
     let folder = desk("edge", "controller-failover");
-    let points = points(&folder, "io_timeout=13..18 --outage 100s --seeds 20");
+    let points = points(&folder, "io_timeout=13..18 --outage 85s --seeds 20");
     assert_eq!(standings(&points), ["bad", "bad", "bad", "bad", "good", "good"]);
-    assert_has(&run(&folder, "tune --length 100s", 0), &["Set io_timeout to 17"]);
+    // With the time to reconnect that is 100 s, and `tune` adds its margin.
+    assert_has(&run(&folder, "tune --length 100s", 0), &["Set io_timeout to 18"]);
     assert_eq!([&points[4]["runs"], &points[5]["runs"]], [100, 20]);
-    assert_eq!(points[4]["wait"], "no_path_retry=28");
+    assert_eq!(points[4]["wait"], "no_path_retry=25");
     for again in points.iter().filter_map(|point| point["again"].as_str()) {
         assert_has(&run(&folder, again.trim_start_matches("leaselab "), 1), &["I-UP"]);
     }
@@ -46,7 +47,7 @@ fn the_edge_is_the_advice_of_tune_and_each_bad_point_can_be_repeated() {
 #[ignore = "slow"]
 fn the_length_of_the_outage_and_limits_on_time_count() {
     let folder = desk("length", "controller-failover");
-    assert_eq!(standings(&points(&folder, "outage=40s..100s:15s --seeds 10")), ["good", "good", "bad", "bad", "bad"]);
+    assert_eq!(standings(&points(&folder, "outage=25s..85s:15s --seeds 10")), ["good", "good", "bad", "bad", "bad"]);
     run(&folder, "simulate ROOT/tests/data/served/cut-of-the-data.toml --set outage=20s --seed 0", 0);
     // Only `restart_within` forbids the pause that too short a queue causes.
     run(&folder, "tune --length 30s --hosts 2 --scenario my.toml --force", 0);
@@ -152,7 +153,7 @@ fn what_is_unsafe_in_a_sweep_is_never_best_or_advised() {
     let folder = desk("hazards", "controller-failover");
     run(&folder, "scenario new host-dies --product ovirt --storage nfs --hosts 2 -o nfs.toml", 0);
     for (options, words) in [
-        ("my.toml --set io_timeout=5 --outage 10s", "with io_timeout=5, I/O waits so long"),
+        ("my.toml --set io_timeout=5 --outage 4s", "with io_timeout=5, I/O waits so long"),
         ("nfs.toml --set retrans=60", "with retrans=60, the write of a killed VM can wait"),
         ("nfs.toml --set io=native,retrans=60", "retrans=60, I/O waits so long"),
         ("my.toml --set kill_grace=55", "before sanlock sends SIGKILL"),
@@ -181,7 +182,7 @@ const CLUSTER: &str = "ROOT/tests/data/sweep";
 #[ignore = "slow"]
 fn several_files_give_a_window_whose_edges_the_gate_confirms() {
     let folder = folder("sweep-window");
-    let (values, seeds) = width(("10,13,22", "--seeds 1"), ("11,12,17,18,19", ""));
+    let (values, seeds) = width(("10,13,22", "--seeds 1"), ("12,13,17,18,19", ""));
     let text =
         run(&folder, &format!("what-if {CLUSTER} --sweep io_timeout={values} {seeds} --json s.json --csv s.csv"), 0);
     assert_has(&text, &["no failure in either file", "array sets the lower limit", "host-dies sets the upper limit"]);
@@ -358,7 +359,7 @@ fn the_axis_of_a_plot_fits_a_rare_harm() {
 #[test]
 fn a_split_brain_in_a_gate_run_outranks_the_kills_of_the_sample() {
     let file = "run = { profile = 'sanlock_3_8_5', duration = '10min' }\ncluster.hosts = 2
-        storage = [{ kind = 'nfs', hard = true, io = 'threads' }]\nvm = [{ name = 'db', lease = 'R1' }]
+        storage = [{ kind = 'nfs', hard = true, io = 'threads', reconnect = '0s..10s' }]\nvm = [{ name = 'db', lease = 'R1' }]
         event = [{ at = '6min', host = 'A', do = 'cut', lasts = '80s..132s' }]";
     let folder = with_file("sweep-gate-is-worse", file);
     let point = &points(&folder, "io_timeout=11,12 --seeds 40")[0];

@@ -2,6 +2,7 @@
 //! libvirt 9.0 and Python's `configparser`.
 
 mod daemons;
+mod fast_io_fail;
 mod multipath;
 
 use doctor::settings::Configuration;
@@ -80,7 +81,7 @@ fn files_without_settings_say_nothing() {
 
 #[test]
 fn a_file_that_cannot_be_read_leaves_it_open() {
-    let multipath = ("multipath.conf", &b"overrides {\n no_path_retry 16\n}\n"[..]);
+    let multipath = ("multipath.conf", &b"overrides {\n no_path_retry 16\n fast_io_fail_tmo 5\n}\n"[..]);
     let found = Configuration::read(&folder(&[multipath, ("sanlock/sanlock.conf", &[1; 64])]));
     let found = found.expect("there are settings");
     assert_eq!(found.extent(), "doctor read 1 file: multipath.conf. It did not find vdsm.conf, qemu.conf.");

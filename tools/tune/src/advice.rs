@@ -2,11 +2,12 @@
 //! their recommendation, and its words, from here.
 //!
 //! An io_timeout *survives* an outage if the host keeps its leases whenever between two renewals the outage begins, and
-//! with the longest length that fits the logs. That is stricter than a replay of the outage at its logged moment.
+//! with the longest length that fits the logs. That is stricter than a replay of the outage at its logged moment. It
+//! *covers* the outage if it also leaves the [`MARGIN`], and only then is it recommended.
 
-use crate::answer::{IO_TIMEOUTS, Settings};
+use crate::answer::IO_TIMEOUTS;
 use crate::evidence::{Kind, Outage};
-use crate::formulas::Setting;
+use crate::formulas::{MARGIN, Setting};
 use crate::words::{length, longest_known_length};
 use explain::weak_points::newcomer_needs_no_fault;
 use inputs::boot::USUAL_WATCHDOG;
@@ -63,7 +64,7 @@ pub fn watchdog_warning(watchdog: f64) -> Option<String> {
     })
 }
 
-/// The shortest io_timeout that survives some outages.
+/// The shortest io_timeout that covers some outages.
 #[derive(Clone, PartialEq, Debug)]
 #[non_exhaustive]
 pub struct Advice {
@@ -82,9 +83,9 @@ pub fn limit(current: u32) -> u32 {
     current.max(IO_TIMEOUT_MAX)
 }
 
-/// Returns the shortest io_timeout from the `current` one up to its [`limit`] that survives an outage.
+/// Returns the shortest io_timeout from the `current` one up to its [`limit`] that covers an outage.
 pub fn shortest(current: u32, outage: &Outage) -> Option<u32> {
-    (current..=limit(current)).find(|io_timeout| survives(*io_timeout, outage))
+    (current..=limit(current)).find(|io_timeout| covers(*io_timeout, outage))
 }
 
 /// Returns the io_timeouts that tables show for hosts with the `current` one, from the shortest to the longest.
@@ -98,6 +99,10 @@ pub fn candidates(current: u32) -> Vec<u32> {
 /// Whether a host with this io_timeout survives an outage. No io_timeout survives one whose end is unknown.
 pub fn survives(io_timeout: u32, outage: &Outage) -> bool {
     outage.most().is_some_and(|most| most <= Setting::new(f64::from(io_timeout)).survives())
+}
+
+fn covers(io_timeout: u32, outage: &Outage) -> bool {
+    outage.most().is_some_and(|most| most <= Setting::new(f64::from(io_timeout)).covers())
 }
 
 /// Gives an end to the outages after which sanlock.log is silent, although the host has not lost its leases. sanlock
@@ -140,15 +145,15 @@ impl Advice {
         self.io_timeout > self.current
     }
 
-    /// Whether an io_timeout survives the outage for which a longer one is recommended or, if none is, all outages.
+    /// Whether an io_timeout covers the outage for which a longer one is recommended or, if none is, all outages.
     pub fn is_met_by(&self, io_timeout: u32) -> bool {
         let outlasting = self.outlasting.iter().filter(|_| !self.raises());
-        self.survived.iter().chain(outlasting).all(|outage| survives(io_timeout, outage))
+        self.survived.iter().chain(outlasting).all(|outage| covers(io_timeout, outage))
     }
 
     /// Whether an outage that no io_timeout is sure to survive may have been short enough for one.
     pub(crate) fn has_chance(&self) -> bool {
-        let longest = Setting::new(f64::from(limit(self.current))).survives();
+        let longest = Setting::new(f64::from(limit(self.current))).covers();
         self.outlasting.as_ref().is_some_and(|outage| outage.least() <= longest)
     }
 
@@ -172,7 +177,7 @@ impl Advice {
     pub(crate) fn reason_about(&self, subject: &str) -> String {
         let survived = self.survived.as_ref().filter(|_| self.raises() || self.outlasting.is_none()).map(|outage| {
             let is = if self.raises() { "is the shortest that survives" } else { "survives" };
-            format!("{subject} {is} an outage of {}, whenever it starts.", length(outage))
+            format!("{subject} {is} an outage of {} with {MARGIN} s to spare, whenever it starts.", length(outage))
         });
         survived.into_iter().chain(self.doubt()).collect::<Vec<_>>().join(" ")
     }
@@ -190,7 +195,7 @@ impl Advice {
         Some(format!(
             "No io_timeout is sure to survive an outage of {lasts}{why}. If it was over within {:.0} s, io_timeout \
              {may} is enough.",
-            Setting::new(f64::from(may)).survives()
+            Setting::new(f64::from(may)).covers()
         ))
     }
 
@@ -206,16 +211,11 @@ impl Advice {
         let doubtful = self.outlasting.as_ref().filter(|_| self.has_chance());
         doubtful.map_or(0, |outage| self.likely_enough(outage)).max(self.io_timeout)
     }
-
-    /// Returns the other settings that fit the recommended io_timeout. `watchdog` is the fire timeout, in seconds.
-    pub fn settings(&self, watchdog: f64) -> Settings {
-        Settings::of(&Setting { io_timeout: f64::from(self.io_timeout), watchdog })
-    }
 }
 
-/// Returns the shortest io_timeout that [`survives`] an outage of so many seconds.
-pub fn surviving_io_timeout(seconds: u64) -> u64 {
-    (seconds + 2).div_ceil(6)
+/// Returns the shortest io_timeout that covers an outage of so many seconds.
+pub fn covering_io_timeout(seconds: u64) -> u64 {
+    (seconds / 6..).find(|io_timeout| Setting::new(*io_timeout as f64).covers() >= seconds as f64).expect("it grows")
 }
 
 #[cfg(test)]
@@ -225,8 +225,8 @@ mod tests {
     #[test]
     fn the_longest_length_that_fits_the_logs_decides() {
         for (least, most, current, io_timeout, title) in [
-            (98.0, Some(118.0), 10, 20, "Consider io_timeout 20"),
-            (99.0, Some(119.0), 10, 21, "Consider io_timeout 21"),
+            (94.0, Some(114.0), 10, 20, "Consider io_timeout 20"),
+            (95.0, Some(115.0), 10, 21, "Consider io_timeout 21"),
             (5.0, Some(9.0), 20, 20, "Keep io_timeout at 20 seconds"),
             (200.0, Some(220.0), 40, 40, "Keep io_timeout at 40 seconds"),
             (345.0, Some(365.0), 10, 10, "No io_timeout is known to help"),

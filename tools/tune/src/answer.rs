@@ -8,12 +8,13 @@
 
 use crate::advice::{Advice, candidates, limit, survives, with_silent_ends};
 use crate::evidence::{Evidence, Outage, USUAL_IO_TIMEOUT};
-use crate::formulas::{POLLING_INTERVAL, Setting};
+use crate::formulas::{MARGIN, Queue, Setting};
 use crate::length::Length;
 use crate::plan::Plan;
 use crate::statement::Statement;
 use crate::wait::fitting_mount;
 use crate::words::reason;
+use scenarios::delays::PathTimers;
 use serde::Serialize;
 use std::collections::BTreeSet;
 
@@ -97,15 +98,19 @@ impl Outages {
     /// Returns the outages as hosts see them, which need time to reconnect when their storage is back. Logs already
     /// show that, and a distribution without an end is taken to have it. Also returns the seconds that were added.
     pub fn with_reconnect(self, statement: &Statement) -> (Outages, f64) {
-        let added = self.stated_length().map_or(0.0, |_| statement.reconnect_seconds());
-        let longer = match self {
+        let added = self.stated_length().map_or(0.0, |seconds| statement.reconnect_seconds(seconds));
+        (self.longer_by(added), added)
+    }
+
+    /// Adds so many seconds to each stated length.
+    fn longer_by(self, added: f64) -> Outages {
+        match self {
             Outages::ToSurvive { seconds } => Outages::ToSurvive { seconds: seconds + added },
             Outages::Assumed { rate, length: Length::Between { low, high } } => {
                 Outages::Assumed { rate, length: Length::Between { low: low + added, high: high + added } }
             }
             other => other,
-        };
-        (longer, added)
+        }
     }
 
     /// Returns the advice that survives the stated or the logged outages. `None`: no length is known.
@@ -305,7 +310,7 @@ impl Row {
         Row {
             setting,
             survives: setting.survives(),
-            most_retries: setting.most_retries(),
+            most_retries: setting.most_retries(Queue::USUAL),
             kills: outages.kills(&setting),
             survived: matches!(outages, Outages::Seen { .. }).then(|| survived.count()),
             next_owner: [0.5, 0.9, 0.99].map(|share| setting.next_owner(share)),
@@ -331,11 +336,11 @@ pub struct Settings {
 
 impl Settings {
     /// Returns the settings of multipath, vdsm and NFS that fit an io_timeout.
-    pub fn of(setting: &Setting) -> Settings {
+    pub fn of(setting: &Setting, queue: Queue) -> Settings {
         let (io_timeout, mount) = (setting.io_timeout as u32, fitting_mount(setting));
         Settings {
-            no_path_retry: setting.fitting_retries(POLLING_INTERVAL),
-            polling_interval: POLLING_INTERVAL as u32,
+            no_path_retry: setting.fitting_retries(queue),
+            polling_interval: queue.timers.polling_interval,
             spm_watchdog_interval: 2 * io_timeout,
             nfs_timeo: mount.timeo,
             nfs_retrans: mount.retrans,
@@ -425,7 +430,21 @@ impl Answer {
             let logged = with_silent_ends(outages.logged(), self.current.seconds);
             self.rows.insert(index, Row::of(setting, outages, &logged));
         }
-        (self.recommended, self.settings) = (io_timeout, setting.as_ref().map(Settings::of));
+        let queue = self.queue();
+        self.rows.iter_mut().for_each(|row| row.most_retries = row.setting.most_retries(queue));
+        self.recommended = io_timeout;
+        self.settings = setting.map(|setting| Settings::of(&setting, self.queue()));
+    }
+
+    /// States whether the hosts use sanlock for shared LVM alone, and fits the other settings to that.
+    pub fn set_for_lvm(&mut self, is_for_lvm: bool, outages: &Outages) {
+        self.is_for_lvm = is_for_lvm;
+        self.recommend(self.recommended, outages);
+    }
+
+    /// Returns the queue that the hosts have with the advice.
+    pub fn queue(&self) -> Queue {
+        Queue::new(PathTimers::USUAL, self.is_for_lvm)
     }
 
     /// Whether the recommendation changes the io_timeout of a host.
@@ -471,7 +490,9 @@ pub fn answer(outages: &Outages, current: Current, watchdog: f64, accepted: f64)
         barely: advice.has_chance(),
     });
     // An io_timeout is proven if even the upper end of its interval is acceptable.
-    let is_proven = |io_timeout: &u32| outages.kills(&setting(*io_timeout)).is_some_and(|kills| kills.high <= accepted);
+    let with_margin = outages.clone().longer_by(MARGIN);
+    let is_proven =
+        |io_timeout: &u32| with_margin.kills(&setting(*io_timeout)).is_some_and(|kills| kills.high <= accepted);
     let recommended = match outages {
         Outages::ToSurvive { .. } => {
             outages.advice(current.seconds).filter(|advice| advice.outlasting.is_none()).map(|advice| advice.io_timeout)
@@ -495,7 +516,7 @@ pub fn answer(outages: &Outages, current: Current, watchdog: f64, accepted: f64)
         why: String::new(),
         current,
         survivor,
-        settings: recommended.map(|io_timeout| Settings::of(&setting(io_timeout))),
+        settings: recommended.map(|io_timeout| Settings::of(&setting(io_timeout), Queue::USUAL)),
         is_for_lvm: false,
         watchdog_to_set: None,
         watchdog_today: watchdog,
@@ -547,11 +568,11 @@ mod tests {
     fn what_would_have_survived_is_recommended_by_a_few_outages() {
         for (lengths, expected, outlasting) in [
             (&[5.0][..], 10, 0),
-            (&[70.0], 12, 0),
-            (&[70.0, 5.0, 130.0], 22, 0),
+            (&[70.0], 13, 0),
+            (&[70.0, 5.0, 130.0], 23, 0),
             // No io_timeout survives an outage of two hours.
             (&[7_200.0], 10, 1),
-            (&[70.0, 7_200.0], 12, 1),
+            (&[70.0, 7_200.0], 13, 1),
         ] {
             let answer = answer(&seen(3_600.0, lengths), YOURS, 60.0, 0.1);
             let survivor = answer.survivor.expect("there were outages");
@@ -564,7 +585,7 @@ mod tests {
         let assumed = |text: &str| Outages::Assumed { rate: 12.0, length: text.parse().expect("well-formed") };
         let answer = |text| answer(&assumed(text), YOURS, 60.0, 0.1);
         assert_eq!(answer("50s").recommended, Some(10));
-        assert_eq!(answer("100s").recommended, Some(17));
+        assert_eq!(answer("100s").recommended, Some(18));
         let short = answer("5s");
         assert_eq!((short.recommended, short.rows[1].pareto), (Some(10), false));
         assert_eq!(answer("1000s").recommended, None);
@@ -572,7 +593,7 @@ mod tests {
 
     #[test]
     fn other_settings_fit_the_io_timeout() {
-        let settings = |io_timeout| Settings::of(&Setting::new(io_timeout));
+        let settings = |io_timeout| Settings::of(&Setting::new(io_timeout), Queue::USUAL);
         let expected = Settings {
             no_path_retry: 16,
             polling_interval: 5,
@@ -581,7 +602,7 @@ mod tests {
             nfs_retrans: 8,
         };
         assert_eq!(settings(10.0), expected);
-        // vdsm recommends 32 for an io_timeout of 20, which is one too many.
-        assert_eq!((settings(20.0).no_path_retry, settings(25.0).no_path_retry), (31, 37));
+        // vdsm recommends 32 for an io_timeout of 20, with which a host can be reset.
+        assert_eq!((settings(20.0).no_path_retry, settings(25.0).no_path_retry), (29, 35));
     }
 }

@@ -1,8 +1,8 @@
 //! The edits that give each program an io_timeout, and each kind of storage its wait. `tune`, `doctor` and `what-if`
 //! advise these and no others.
 
-use crate::formulas::POLLING_INTERVAL;
 use explain::settings::{self as table, Edit};
+use scenarios::delays::PathTimers;
 use scenarios::{Mount, Product};
 
 /// Returns the io_timeout of vdsm, and the interval that vdsm recommends with it.
@@ -23,16 +23,22 @@ pub fn of_io_timeout(product: Product, seconds: u64) -> Vec<(Option<&'static str
     }
 }
 
-/// Returns `no_path_retry`, and the polling interval for which alone it is right.
-pub fn of_multipath(retries: u32) -> [Edit; 2] {
-    [table::NO_PATH_RETRY.to(retries), table::POLLING_INTERVAL.to(POLLING_INTERVAL)]
+/// Returns `no_path_retry`, and the two timers for which alone it is right.
+pub fn of_multipath(retries: u32) -> [Edit; 3] {
+    let timers = PathTimers::USUAL;
+    [
+        table::NO_PATH_RETRY.to(retries),
+        table::ISCSI_RECOVERY.to(timers.fast_io_fail_tmo),
+        table::POLLING_INTERVAL.to(timers.polling_interval),
+    ]
 }
 
-/// Returns both in one short clause, which names only the folder of their files.
+/// Returns those three in one short clause, which names only the folder of their files.
 pub fn words_for_multipath(retries: u32) -> String {
-    let [retries, interval] = of_multipath(retries);
+    let [retries, fast_fail, interval] = of_multipath(retries);
     let (folder, _) = retries.file.as_deref().and_then(|file| file.rsplit_once('/')).expect("it is a drop-in");
-    format!("{}, and {}, in a file in {folder}", retries.brief(), interval.brief())
+    let fast_fail = table::ISCSI_RECOVERY.line(fast_fail.value);
+    format!("{} with `{fast_fail}` beside it, and {}, in a file in {folder}", retries.brief(), interval.brief())
 }
 
 /// Returns `soft`, `timeo` and `retrans` for a mount of the user's own.

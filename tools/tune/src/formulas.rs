@@ -10,17 +10,53 @@
 
 use crate::evidence::USUAL_IO_TIMEOUT;
 use crate::length::Length;
+use scenarios::delays::PathTimers;
 use serde::Serialize;
 
-/// multipath's polling interval, in seconds.
-pub const POLLING_INTERVAL: f64 = 5.0;
-/// The time that multipath needs to notice that all paths have failed and to give up, in seconds. This value was not
-/// confirmed on hardware.
-const NOTICED: f64 = 10.0;
+/// The seconds that advice leaves before a kill or a reset, at the worst moment and the worst end of each delay.
+pub const MARGIN: f64 = 5.0;
+/// The seconds that LVM's kill command needs to drop the locks once I/O has failed, on emulated hosts.
+const DROPPING_LOCKS: f64 = 3.0;
 
-/// Returns how long multipath queues I/O with this `no_path_retry`, in seconds.
-pub fn queue(retries: u32) -> f64 {
-    f64::from(retries) * POLLING_INTERVAL + NOTICED
+/// What decides, apart from `no_path_retry`, how long the writers of a lost storage keep their host in a lockspace.
+#[derive(Clone, Copy, PartialEq, Debug)]
+#[non_exhaustive]
+pub struct Queue {
+    /// multipath's timers.
+    pub timers: PathTimers,
+    /// Whether a kill command must drop the locks afterwards. A VM ends with its I/O.
+    pub is_for_lvm: bool,
+}
+
+impl Queue {
+    /// VMs, with the timers that `tune` sets.
+    pub const USUAL: Queue = Queue::new(PathTimers::USUAL, false);
+
+    /// Creates a queue.
+    pub const fn new(timers: PathTimers, is_for_lvm: bool) -> Queue {
+        Queue { timers, is_for_lvm }
+    }
+
+    /// Returns the shortest time from a cut until I/O fails.
+    pub fn shortest(self, retries: u32) -> f64 {
+        self.timers.fails_after(retries).low as f64 / 1e6
+    }
+
+    /// Returns the longest such time.
+    pub fn longest(self, retries: u32) -> f64 {
+        self.timers.fails_after(retries).high as f64 / 1e6
+    }
+
+    /// Returns the shortest time from the last renewal until I/O fails.
+    pub fn after_renewal(self, retries: u32) -> f64 {
+        self.timers.fails_after_reply(retries) as f64 / 1e6
+    }
+
+    /// Returns the largest `no_path_retry` with which I/O is sure to fail within so many seconds, or else 0.
+    pub fn retries_within(self, seconds: f64) -> u32 {
+        let most = (seconds / f64::from(self.timers.polling_interval)) as u32;
+        (0..=most).rev().find(|retries| self.longest(*retries) <= seconds).unwrap_or(0)
+    }
 }
 
 /// The timeouts of a host, in seconds.
@@ -66,8 +102,13 @@ impl Setting {
 
     /// Returns the length of the longest outage that never costs the lease.
     pub fn survives(&self) -> f64 {
-        // The last renewal may be a whole period old. So this is 8N - P, less a margin of 1.5 s.
+        // The last renewal may be a whole period old. So this is 8N - P, less 1.5 s for whole seconds and for latency.
         6.0 * self.io_timeout - 2.0
+    }
+
+    /// Returns the length of the longest outage for which these timeouts are advised: it leaves the [`MARGIN`].
+    pub fn covers(&self) -> f64 {
+        (self.lost_after() - self.period() - MARGIN).floor()
     }
 
     /// Returns the longest io_timeout with which a host that joins waits long enough for a healthy owner. sanlock 5.1.1
@@ -115,35 +156,57 @@ impl Setting {
     /// Returns the longest time that storage may queue the I/O of a client. After a longer time, the watchdog resets
     /// the host before the client can be killed.
     pub fn longest_queue(&self) -> f64 {
-        // This is 8N + W - I - 1 s - P: the longest time for which `resets` returns zero.
-        6.0 * self.io_timeout + self.watchdog - self.test_interval() - 1.5
+        // This is 8N + W - I - 1 s - P, the longest time for which `resets` returns zero, less 1 s for the rare case in
+        // which the renewal and the disarming of the watchdog are both late.
+        6.0 * self.io_timeout + self.watchdog - self.test_interval() - 2.5
     }
 
-    /// Returns the largest `no_path_retry` with which multipath queues I/O no longer than [`Setting::longest_queue`].
-    pub fn most_retries(&self) -> u32 {
-        ((self.longest_queue() - NOTICED) / POLLING_INTERVAL).max(0.0) as u32
+    /// Returns that time for VMs, or for the volumes of LVM, whose kill command must still drop the locks.
+    pub fn longest_queue_for(&self, is_for_lvm: bool) -> f64 {
+        self.longest_queue() - time_to_end(is_for_lvm)
     }
 
-    /// Returns the `no_path_retry` to use with a polling `interval`. multipath then queues I/O until the leases have expired,
-    /// unless that is longer than [`Setting::longest_queue`]. An earlier error pauses a VM, which thereby escapes sanlock's
-    /// kill, and starts elsewhere much later.
+    /// Returns the longest wait for storage that is advised: it leaves the [`MARGIN`] before the earliest reset.
+    pub fn advised_queue(&self, is_for_lvm: bool) -> f64 {
+        let earliest_reset = self.lost_after() - self.period() + self.watchdog - self.test_interval();
+        earliest_reset - MARGIN - time_to_end(is_for_lvm)
+    }
+
+    /// Returns the largest `no_path_retry` with which I/O waits no longer than [`Setting::longest_queue_for`] allows.
+    pub fn most_retries(&self, queue: Queue) -> u32 {
+        queue.retries_within(self.longest_queue_for(queue.is_for_lvm))
+    }
+
+    /// Returns the probability that a long outage resets a host with this `no_path_retry`.
+    pub fn resets_with(&self, retries: u32, queue: Queue) -> f64 {
+        self.resets(queue.longest(retries) + time_to_end(queue.is_for_lvm))
+    }
+
+    /// Returns the largest `no_path_retry` with which I/O waits no longer than [`Setting::advised_queue`].
+    pub fn most_advised_retries(&self, queue: Queue) -> u32 {
+        queue.retries_within(self.advised_queue(queue.is_for_lvm))
+    }
+
+    /// Returns the `no_path_retry` to use. Its retries alone outlast the leases, because an earlier error pauses a VM,
+    /// which thereby escapes sanlock's kill, and starts elsewhere much later. But a reset is the worse harm, so the
+    /// margin comes first.
     ///
-    /// The default io_timeout keeps the value that vdsm ships and tests, which queues for exactly as long as the leases last.
-    pub fn fitting_retries(&self, interval: f64) -> u32 {
-        match self.io_timeout == USUAL_IO_TIMEOUT {
-            true => (self.lost_after().min(self.longest_queue() - NOTICED) / interval).max(0.0) as u32,
-            false => self.outlasting_retries(interval),
-        }
+    /// The default io_timeout keeps the value that vdsm ships and tests, whose retries last exactly as long as the leases.
+    pub fn fitting_retries(&self, queue: Queue) -> u32 {
+        let as_long = (self.lost_after() / f64::from(queue.timers.polling_interval)) as u32;
+        let wanted = if self.io_timeout == USUAL_IO_TIMEOUT { as_long } else { as_long + 1 };
+        wanted.min(self.most_advised_retries(queue))
     }
 
-    /// Returns the least `no_path_retry` that queues I/O for longer than the leases last, or else the largest safe one.
-    pub fn outlasting_retries(&self, interval: f64) -> u32 {
-        ((self.lost_after() / interval).floor() + 1.0).min((self.longest_queue() - NOTICED) / interval).max(0.0) as u32
+    /// Whether sanlock has signalled the VMs when I/O fails so long after the last renewal. It does that within a second
+    /// of the expiry.
+    pub fn is_outlasted_by(&self, wait: f64) -> bool {
+        wait >= self.lost_after() + 1.0
     }
 
     /// Whether multipath lets I/O fail in an outage that the leases survive, although it could safely queue for longer.
-    pub fn gives_up_early(&self, retries: u32, interval: f64) -> bool {
-        f64::from(retries) * interval < self.survives() && retries < self.fitting_retries(interval)
+    pub fn gives_up_early(&self, retries: u32, queue: Queue) -> bool {
+        queue.shortest(retries) < self.survives() && retries < self.fitting_retries(queue)
     }
 
     /// Returns the share of outages that cost a host its lease, if their lengths have the distribution `length`.
@@ -169,6 +232,11 @@ impl Setting {
     }
 }
 
+/// Returns how long the users of a lockspace need to end once their I/O has failed.
+fn time_to_end(is_for_lvm: bool) -> f64 {
+    if is_for_lvm { DROPPING_LOCKS } else { 0.0 }
+}
+
 /// Integrates with Simpson's rule. The result is much more precise than any input here.
 fn integral(from: f64, until: f64, function: impl Fn(f64) -> f64) -> f64 {
     const PIECES: usize = 400;
@@ -189,8 +257,12 @@ mod tests {
     #[test]
     fn vdsms_rows_keep_the_rule_or_do_not() {
         // io_timeout, no_path_retry, and by how many retries it exceeds the limit.
-        for (io_timeout, retries, over) in [(10.0, 16, 0), (15.0, 24, 0), (20.0, 32, 1), (25.0, 40, 3)] {
-            assert_eq!(u32::saturating_sub(retries, Setting::new(io_timeout).most_retries()), over, "{io_timeout}");
+        for (io_timeout, retries, over) in [(10.0, 16, 0), (15.0, 24, 1), (20.0, 32, 3), (25.0, 40, 5)] {
+            assert_eq!(
+                u32::saturating_sub(retries, Setting::new(io_timeout).most_retries(Queue::USUAL)),
+                over,
+                "{io_timeout}"
+            );
         }
     }
 
@@ -214,10 +286,10 @@ mod tests {
 
     #[test]
     fn a_shorter_watchdog_is_tested_more_often() {
-        for (io_timeout, watchdog, queue) in [(10.0, 60.0, 108.5), (5.0, 30.0, 53.5), (2.0, 10.0, 18.5)] {
+        for (io_timeout, watchdog, queue) in [(10.0, 60.0, 107.5), (5.0, 30.0, 52.5), (2.0, 10.0, 17.5)] {
             let setting = Setting { io_timeout, watchdog };
             assert_eq!((setting.longest_queue(), setting.resets(queue)), (queue, 0.0));
-            assert!(setting.resets(queue + 1.0) > 0.0);
+            assert!(setting.resets(queue + 2.0) > 0.0);
         }
     }
 

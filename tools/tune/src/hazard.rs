@@ -44,6 +44,7 @@ pub struct Hazard {
     pub timeouts: Setting,
     /// Whether I/O waits for ever, so that no timeout is long enough.
     is_endless: bool,
+    is_for_lvm: bool,
 }
 
 /// Returns one hazard of each kind that the scenario has, the worst first. A world has none, because its times are not
@@ -74,7 +75,8 @@ fn of_lockspace(scenario: &Scenario, profile: ProfileName, own: LockspaceTimeout
     let (plan, group) = (&scenario.lockspaces[own.lockspace], scenario.lvm.groups.get(own.lockspace));
     let quickest = Setting { io_timeout: own.io_timeout.low as f64, watchdog: own.watchdog.low as f64 };
     let mut all = Vec::new();
-    let mut add = |kind, timeouts, is_endless| all.push(Hazard { kind, timeouts, is_endless });
+    let mut add =
+        |kind, timeouts, is_endless| all.push(Hazard { kind, timeouts, is_endless, is_for_lvm: group.is_some() });
 
     let watchdog = |host: &HostPlan| host.watchdog.unwrap_or(Range::exactly(USUAL_WATCHDOG.into()));
     if plan.format.has_timeout() && profile.is_sanlock() {
@@ -119,7 +121,7 @@ fn of_lockspace(scenario: &Scenario, profile: ProfileName, own: LockspaceTimeout
     for index in of_vms.chain([plan.storage]).map(usize::from).filter(|_| must_end_in_time) {
         let storage = &scenario.storages[index];
         let is_endless = storage.kind == StorageKind::Hard;
-        if is_endless || longest(storage.gives_up) > quickest.longest_queue() {
+        if is_endless || longest(storage.gives_up) > quickest.longest_queue_for(group.is_some()) {
             let outlives = scenario.mount(index).is_some_and(Mount::lets_writes_outlive);
             add(if outlives { Kind::LateWrite } else { Kind::LongWait }, quickest, is_endless);
         }
@@ -152,7 +154,8 @@ impl Hazard {
                  below half of the watchdog timeout. More: leaselab explain {NEWCOMER}"
             ),
             Kind::LongWait | Kind::LateWrite => {
-                format!("Warning: {words}. I/O should fail within {:.0} s.", self.timeouts.longest_queue().floor())
+                let seconds = self.timeouts.longest_queue_for(self.is_for_lvm).floor();
+                format!("Warning: {words}. I/O should fail within {seconds:.0} s.")
             }
             Kind::ShortWatchdog => format!("Warning: with a timeout of {watchdog} s, {words}."),
             Kind::MixedIoTimeouts | Kind::MixedWatchdogs => format!("Warning: {words}. Give all hosts the same."),

@@ -1,8 +1,8 @@
 //! Checks multipath's `no_path_retry` against the timeouts. A client whose I/O is still queued cannot be killed. So if
 //! multipath queues I/O for too long, the watchdog resets a host that has lost its leases, with all its machines.
 
-use crate::answer::{Answer, Settings};
-use crate::formulas::{POLLING_INTERVAL, Setting, queue};
+use crate::answer::Answer;
+use crate::formulas::{Queue, Setting};
 use std::fmt;
 use std::str::FromStr;
 
@@ -21,18 +21,21 @@ impl Retries {
     }
 
     /// Whether multipath gives up before the watchdog can reset a host with these timeouts.
-    pub fn fits(self, setting: &Setting) -> bool {
-        self.count <= setting.most_retries()
+    pub fn fits(self, setting: &Setting, queue: Queue) -> bool {
+        self.count <= setting.most_retries(queue)
     }
 
-    /// Returns how many of 100 long outages end in a reset of the host.
-    fn resets_percent(self, setting: &Setting) -> f64 {
-        100.0 * setting.resets(queue(self.count))
+    /// Says which share of long outages ends in a reset of the host.
+    fn share_of_resets(self, setting: &Setting, queue: Queue) -> String {
+        match 100.0 * setting.resets_with(self.count, queue) {
+            percent if percent < 0.1 => "under 0.1 %".to_owned(),
+            percent => format!("{percent:.1} %"),
+        }
     }
 
     /// Returns the time for which multipath is sure to queue I/O, in seconds.
     pub fn queues_for(self) -> f64 {
-        f64::from(self.count) * POLLING_INTERVAL
+        Queue::USUAL.shortest(self.count)
     }
 
     /// Returns the value as a scenario takes it: a 16-bit number, or `queue`.
@@ -41,26 +44,26 @@ impl Retries {
     }
 
     /// Returns the [`Retries::verdict`] as a sentence for the user who has this value.
-    pub fn sentence(self, setting: &Setting) -> String {
-        if !self.fits(setting) {
+    pub fn sentence(self, setting: &Setting, queue: Queue) -> String {
+        if !self.fits(setting, queue) {
             return format!(
-                "With io_timeout {}, your no_path_retry {self} is above {}, the highest safe value: {:.1} % of long \
+                "With io_timeout {}, your no_path_retry {self} is above {}, the highest safe value: {} of long \
                  outages end in a host reset.",
                 setting.io_timeout,
-                setting.most_retries(),
-                self.resets_percent(setting)
+                setting.most_retries(queue),
+                self.share_of_resets(setting, queue)
             );
         }
-        format!("With io_timeout {}, your no_path_retry {self} {}.", setting.io_timeout, self.verdict(setting))
+        format!("With io_timeout {}, your no_path_retry {self} {}.", setting.io_timeout, self.verdict(setting, queue))
     }
 
     /// Says that the value fits, is too low, or is too high and how often it then ends in a reset. The value is the
     /// subject of these words.
-    pub fn verdict(self, setting: &Setting) -> String {
-        if !self.fits(setting) {
-            let (most, percent) = (setting.most_retries(), self.resets_percent(setting));
-            format!("is above {most}: {percent:.1} % end in a reset")
-        } else if setting.gives_up_early(self.count, POLLING_INTERVAL) {
+    pub fn verdict(self, setting: &Setting, queue: Queue) -> String {
+        if !self.fits(setting, queue) {
+            let (most, share) = (setting.most_retries(queue), self.share_of_resets(setting, queue));
+            format!("is above {most}: {share} end in a reset")
+        } else if setting.gives_up_early(self.count, queue) {
             format!("is too low: I/O can fail after {} s", self.queues_for())
         } else {
             "fits".to_owned()
@@ -105,8 +108,8 @@ impl Danger {
         // The hosts may already have a shorter watchdog, but a longer one counts only when it is verified.
         let today = Setting { watchdog: answer.watchdog_today.min(chosen.watchdog), ..answer.today() };
         let (old, new) = (today.io_timeout, chosen.io_timeout);
-        let fitting = |setting: &Setting| Settings::of(setting).no_path_retry;
-        let (headline, setting) = match (own.fits(&today), own.fits(&chosen)) {
+        let fitting = |setting: &Setting| setting.fitting_retries(answer.queue());
+        let (headline, setting) = match (own.fits(&today, answer.queue()), own.fits(&chosen, answer.queue())) {
             (true, true) => return None,
             (true, false) => {
                 (format!("Lower no_path_retry to {} before you set io_timeout {new}", fitting(&chosen)), chosen)
@@ -124,11 +127,11 @@ impl Danger {
         let late = if answer.is_for_lvm { "lvm.conf's kill command cannot finish" } else { "A VM cannot be killed" };
         let mut text = format!(
             "{late} while multipath queues its I/O, so the watchdog resets its whole host. With \
-             io_timeout {}{assumed}, no_path_retry may be at most {}. With {own}, {:.1} % of long outages end in \
+             io_timeout {}{assumed}, no_path_retry may be at most {}. With {own}, {} of long outages end in \
              a reset.",
             setting.io_timeout,
-            setting.most_retries(),
-            own.resets_percent(&setting)
+            setting.most_retries(answer.queue()),
+            own.share_of_resets(&setting, answer.queue())
         );
         if new > old {
             text += &format!(" Use {} until all hosts have io_timeout {new}.", fitting(&today));

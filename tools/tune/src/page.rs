@@ -6,7 +6,7 @@
 
 use crate::advice::limit;
 use crate::answer::{self, Answer, Outages, Row};
-use crate::formulas::queue;
+use crate::formulas::Queue;
 use crate::length::Length;
 use crate::multipath::{Danger, Retries};
 use crate::{instructions, plots, words};
@@ -109,7 +109,7 @@ impl Page<'_> {
                 (Tone::Bad, "Dangerous setting", headline, vec![text, format!("{recommendation}. {}.", answer.why)])
             }
             None => {
-                let fits = own.map(|own| own.sentence(&answer.chosen_row().setting));
+                let fits = own.map(|own| own.sentence(&answer.chosen_row().setting, answer.queue()));
                 let (tone, status) = match answer.recommended {
                     None if answer.plan.is_some() => (Tone::Bad, "No safe setting"),
                     None => (Tone::Warning, "Not decided"),
@@ -145,7 +145,8 @@ impl Page<'_> {
     /// user has stated a no_path_retry, the row's maximum counts.
     fn machines_paused(&self, row: &Row) -> Option<String> {
         self.machines_a_year(
-            self.outages.pauses(&row.setting, queue(self.cluster.no_path_retry.unwrap_or(row.most_retries))),
+            self.outages
+                .pauses(&row.setting, Queue::USUAL.longest(self.cluster.no_path_retry.unwrap_or(row.most_retries))),
         )
     }
 

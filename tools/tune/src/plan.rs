@@ -36,6 +36,8 @@ const BEFORE_STEPS: &str = "Take these steps, in this order, as root. Run one co
 #[derive(Clone, PartialEq, Debug)]
 pub struct Plan {
     statement: Statement,
+    /// The seconds that are allowed for the reconnect.
+    reconnect: f64,
     /// `None`: no io_timeout is long enough, so nothing was run.
     proof: Option<Proof>,
     /// Empty if no setting is safe.
@@ -84,7 +86,7 @@ pub fn add_to(answer: &mut Answer, outages: &Outages, own: Option<Retries>, jobs
     if answer.recommended.is_some_and(|seconds| seconds < IO_TIMEOUT_MIN) {
         answer.recommend(Some(IO_TIMEOUT_MIN), outages);
     }
-    let mut plan = Plan::empty(statement);
+    let mut plan = Plan::empty(statement, answer.reconnect);
     let Some(trial) = Trial::of(answer, outages, own) else {
         if matches!(outages, Outages::ToSurvive { .. }) {
             (answer.why, plan.remedies) = refusal::too_long(answer, &statement, safe);
@@ -92,6 +94,7 @@ pub fn add_to(answer: &mut Answer, outages: &Outages, own: Option<Retries>, jobs
         }
         return Ok(());
     };
+    plan.reconnect = statement.reconnect_seconds(trial.seconds);
     let proof = Proof::of(&trial, jobs)?;
     let exceeded = safe.filter(|safe| answer.recommended > Some(*safe));
     let refused = match (exceeded, &proof.failure) {
@@ -140,9 +143,10 @@ fn lower_to(answer: &mut Answer, outages: &Outages, safe: u32) {
 }
 
 impl Plan {
-    fn empty(statement: Statement) -> Plan {
+    fn empty(statement: Statement, reconnect: f64) -> Plan {
         Plan {
             statement,
+            reconnect,
             proof: None,
             entries: Vec::new(),
             assumed: None,
@@ -183,11 +187,11 @@ impl Plan {
     pub fn assumed_reconnect(&self) -> String {
         let source = match self.statement.site.storage {
             _ if self.statement.reconnect.is_some() => "as you have stated",
-            Transport::Nfs => "through a router, TCP can take much longer; state your time with --reconnect",
+            Transport::Nfs => "measured without a router; state yours with --reconnect",
             Transport::Iscsi => "measured on one test cluster; state your time with --reconnect",
             _ => "an estimate; state your time with --reconnect",
         };
-        format!("that hosts need {} s to reconnect after the outage ({source})", self.statement.reconnect_seconds())
+        format!("that hosts need {} s to reconnect after the outage ({source})", self.reconnect)
     }
 
     /// Says what was run. `None`: the advice has not passed.
@@ -294,7 +298,7 @@ impl Plan {
             "storage": site.storage.id(),
             "hosts": site.hosts,
             "release": site.release(),
-            "reconnect_seconds": self.statement.reconnect_seconds(),
+            "reconnect_seconds": self.reconnect,
             "is_safe": self.is_safe(),
             "needs_later_release": self.needs_later_release,
             "settings": self.entries.iter().map(Entry::as_json).collect::<Vec<_>>(),

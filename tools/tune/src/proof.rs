@@ -96,7 +96,7 @@ impl Proof {
 fn necessary(trial: &Trial, scenario: &Scenario, jobs: usize) -> Vec<Knob> {
     let advised = trial.choices_of(trial.advised);
     let ends_early = trial.today.1.seconds() < trial.seen().min(trial.advised.1.seconds());
-    let can_reset = matches!(trial.today.1, Wait::Multipath(retries) if !retries.fits(&trial.advised.0));
+    let can_reset = matches!(trial.today.1, Wait::Multipath(retries) if !retries.fits(&trial.advised.0, trial.queue()));
     let mut necessary = Vec::new();
     for (knob, old) in trial.choices_of(trial.today).into_iter().filter(|old| !advised.contains(old)) {
         if knob == Knob::Retries && (ends_early || can_reset) {

@@ -1,11 +1,12 @@
 //! Writes the advice as scenarios: the one for the user's gate, and those with which `tune` tests the advice.
 
 use crate::answer::{Answer, Outages};
-use crate::formulas::Setting;
+use crate::formulas::{Queue, Setting};
 use crate::multipath::Retries;
 use crate::statement::{ENGINE, NO_GROUP_REPAIR, NO_MANAGER, Statement};
 use crate::wait::{Knob, Wait};
 use model::setup::HOSTS_MAX;
+use scenarios::delays::PathTimers;
 use scenarios::{Product, ProfileName};
 use std::fmt::Write as _;
 
@@ -41,19 +42,32 @@ pub struct Trial {
 }
 
 impl Trial {
+    pub(crate) fn queue(&self) -> Queue {
+        Queue::new(PathTimers::USUAL, self.is_for_lvm)
+    }
+
     /// Takes the outage that has decided, or else the longest that the recommendation survives. `own` is the user's
     /// `no_path_retry`; without it, today's is taken to fit. `None`: there is no recommendation.
     pub fn of(answer: &Answer, outages: &Outages, own: Option<Retries>) -> Option<Trial> {
         answer.recommended?;
         let (today, advised, statement) = (answer.today(), answer.chosen_row().setting, answer.statement);
-        let usual = statement.map_or(Wait::of_multipath(&today), |stated| stated.usual_wait(&today));
+        let usual = statement.map_or(Wait::of_multipath(&today, answer.is_for_lvm), |stated| stated.usual_wait(&today));
         let known = outages.advice(answer.current.seconds).and_then(|advice| advice.survived?.most());
-        let seen = known.unwrap_or(f64::INFINITY).ceil().min(advised.survives());
-        let reconnect = statement.map_or(0.0, |stated| stated.reconnect_seconds());
+        let seen = known.unwrap_or(f64::INFINITY).ceil().min(advised.covers());
+        let seconds = match statement {
+            // On NFS, hosts see outages of many lengths for the same time, and the stated one is meant.
+            Some(_) if answer.reconnect > 0.0 && known.is_some_and(|known| known <= seen) => seen - answer.reconnect,
+            Some(stated) => stated.outage_within(seen),
+            None => seen,
+        };
         Some(Trial {
-            seconds: (seen - reconnect).max(1.0),
+            seconds: seconds.max(1.0),
             today: (today, own.map_or(usual, |own| Wait::Multipath(own.in_scenario()))),
-            advised: (advised, statement.map_or(Wait::of_multipath(&advised), |stated| stated.fitting_wait(&advised))),
+            advised: (
+                advised,
+                statement
+                    .map_or(Wait::of_multipath(&advised, answer.is_for_lvm), |stated| stated.fitting_wait(&advised)),
+            ),
             hosts: statement.map_or(USUAL_HOSTS, |stated| stated.site.hosts),
             watchdog_to_set: answer.watchdog_to_set,
             statement,
@@ -78,7 +92,7 @@ impl Trial {
 
     /// Returns the length of the outage as a host may see it, in seconds.
     pub(crate) fn seen(&self) -> f64 {
-        self.seconds + self.statement.map_or(0.0, |stated| stated.reconnect_seconds())
+        self.seconds + self.statement.map_or(0.0, |stated| stated.reconnect_seconds(self.seconds))
     }
 
     /// Returns for how many minutes oVirt's manager must bear a host that cannot read its storage. `None`: its default
@@ -216,7 +230,10 @@ impl Trial {
                 &(wait.keys() + "# Keep this even if your VMs lack it: only a pause shows that an I/O has failed.\nerror_policy = \"stop\"\n"),
             ),
             Some(statement) => statement.tables(&wait.keys()),
-            None => format!("[[storage]]\n{}\n", wait.keys()),
+            None => format!(
+                "[[storage]]\n{}# The length of the outage includes the time to reconnect.\nreconnect = \"0s\"\n\n",
+                wait.keys()
+            ),
         };
         format!(
             include_str!("scenario.toml"),

@@ -4,10 +4,12 @@
 //! try only the lucky moments. So an experiment [moves it](scenarios::RunKind::Moved).
 
 use crate::evidence::Outage;
-use crate::formulas::Setting;
-use crate::wait::{Knob, Wait, fitting_mount};
+use crate::formulas::{Queue, Setting};
+use crate::multipath::Retries;
+use crate::wait::{Knob, Wait, fitting_mount, longest};
 use model::lvm::LvmVerb;
-use scenarios::moments::{is_outage, length_of_cut, length_of_outage};
+use scenarios::delays::{self, PathTimers};
+use scenarios::moments::{has_limits, is_outage, length_of_cut, length_of_outage};
 use scenarios::timeouts::{io_timeouts, watchdogs};
 use scenarios::{Command, LvmOrder, Range, Scenario, ScriptedEvent, Settings, StorageKind};
 
@@ -22,6 +24,11 @@ fn cuts(scenario: &Scenario) -> impl Iterator<Item = &ScriptedEvent> {
 /// Whether the script has an outage.
 pub fn has_outage(scenario: &Scenario) -> bool {
     cuts(scenario).next().is_some()
+}
+
+/// Whether hosts need time to use any storage again when it is back.
+pub fn has_reconnect(scenario: &Scenario) -> bool {
+    (0..scenario.storages.len()).any(|storage| scenario.reconnect(storage).is_some())
 }
 
 /// Returns the longest timeouts that are in effect. They decide about the time of a failover.
@@ -39,24 +46,77 @@ pub fn longest_io_timeout(scenario: &Scenario) -> u32 {
     io_timeouts(scenario).high as u32
 }
 
+/// Returns the queue of a storage, with the usual timers unless the file states others.
+pub fn queue_of(scenario: &Scenario, storage: usize) -> Queue {
+    let timers = scenario.path_timers(storage).unwrap_or(PathTimers::USUAL);
+    Queue::new(timers, !scenario.lvm.is_empty())
+}
+
+/// Returns the queues of the storages that may be multipath.
+pub fn queues(scenario: &Scenario) -> impl Iterator<Item = Queue> {
+    let is_multipath =
+        |index: &usize| scenario.mount(*index).is_none() && scenario.storages[*index].kind != StorageKind::Nfs;
+    (0..scenario.storages.len()).filter(is_multipath).map(|index| queue_of(scenario, index))
+}
+
+/// Returns the queue that they all have, or else the usual one. One `no_path_retry` serves all storages, so advice must
+/// give them the same timers.
+pub fn common_queue(scenario: &Scenario) -> Queue {
+    let own = queues(scenario).next().filter(|first| queues(scenario).all(|other| other == *first));
+    own.unwrap_or(Queue::new(PathTimers::USUAL, !scenario.lvm.is_empty()))
+}
+
+/// Returns the `no_path_retry` of a storage, or else as many retries as its `fails_after` is sure to last.
+pub fn retries_of(scenario: &Scenario, storage: usize) -> u32 {
+    match scenario.multipath(storage).map(|multipath| multipath.retries) {
+        Some(delays::Retries::Count(count)) => count.into(),
+        Some(_) => u32::MAX,
+        None => {
+            (scenario.storages[storage].gives_up.low / SECOND / u64::from(PathTimers::USUAL.polling_interval)) as u32
+        }
+    }
+}
+
+/// Returns the length in seconds of an outage that a scenario with limits survives with less than the
+/// [margin](crate::formulas::MARGIN). One that fails outright is left to the runs, which say more about it.
+pub fn outage_without_margin(scenario: &Scenario) -> Option<f64> {
+    let setting = quickest(scenario);
+    let is_close =
+        |seconds: &f64| setting.covers() < *seconds && *seconds < setting.lost_after() - setting.period() + 1.0;
+    let outages = cuts(scenario).filter(|_| has_limits(scenario));
+    outages.filter_map(|cut| length_of_outage(scenario, cut)).map(longest).filter(is_close).reduce(f64::max)
+}
+
 /// Returns the waits that `tune` recommends with the timeouts of a scenario. Leaves out a storage that waits for ever.
 /// `None`: the scenario has them already, or nothing writes.
 pub fn other_wait(scenario: &Scenario) -> Option<Settings> {
     let (setting, has_writers) = (quickest(scenario), !scenario.vms.is_empty() || !scenario.lvm.is_empty());
+    let queue = common_queue(scenario);
+    let retries = setting.fitting_retries(queue);
     let waits = [
-        (StorageKind::Multipath, Wait::of_multipath(&setting)),
+        (StorageKind::Multipath, Wait::Multipath(Retries::new(retries))),
         (StorageKind::Nfs, Wait::Nfs(fitting_mount(&setting))),
     ];
     let is_other = |kind, wait: Wait| {
         let mut of_kind = scenario.storages.iter().enumerate().filter(|(_, storage)| storage.kind == kind);
-        of_kind.any(|(index, storage)| match wait {
-            Wait::Multipath(_) => storage.gives_up.low as f64 != wait.seconds() * SECOND as f64,
+        of_kind.any(|(index, _)| match wait {
+            Wait::Multipath(fit) => retries_of(scenario, index) != fit.count,
             Wait::Nfs(fit) => scenario.mount(index).is_none_or(|it| (it.timeo, it.retrans) != (fit.timeo, fit.retrans)),
         })
     };
     let choices = waits.into_iter().filter(|(kind, wait)| has_writers && is_other(*kind, *wait));
     let choices = choices.flat_map(|(_, wait)| wait.choices()).filter(|(knob, _)| *knob != Knob::Soft);
-    choices.map(|(_, text)| text).collect::<Vec<_>>().join(",").parse().ok()
+    let mut settings = choices.map(|(_, text)| text).collect::<Vec<_>>();
+    if !settings.is_empty() && queues(scenario).any(|own| own != queue) {
+        let PathTimers { polling_interval, fast_io_fail_tmo, .. } = queue.timers;
+        settings.push(format!("polling_interval={polling_interval},fast_io_fail_tmo={fast_io_fail_tmo}"));
+    }
+    // The new keys must not make the outage longer than it is with the scenario's own wait.
+    let would_reconnect = (0..scenario.storages.len()).all(|storage| scenario.reconnection(storage).is_none());
+    if !settings.is_empty() && would_reconnect && scenario.incident.is_none() {
+        settings.push("reconnect=0s".to_owned());
+    }
+    settings.join(",").parse().ok()
 }
 
 /// Returns the outages for which an io_timeout is recommended: those that `[incident]` has from the logs, and those of

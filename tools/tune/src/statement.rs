@@ -4,7 +4,8 @@
 use crate::formulas::Setting;
 use crate::wait::{Wait, fitting_mount, longest};
 pub use inputs::exports::ENGINE;
-use scenarios::{Mount, Product, Scenario, Site, Transport};
+use scenarios::delays::{PathTimers, Reconnect};
+use scenarios::{Mount, Product, Range, Scenario, Site, Transport};
 
 /// The keys of `[manager]` for plain libvirt.
 pub const NO_MANAGER: &str = "# Plain libvirt has no manager: only events start a VM again, resume it, or rejoin a lockspace.\n\
@@ -82,19 +83,33 @@ impl Statement {
         match (self.is_on_nfs(), self.is_ovirt()) {
             (true, true) => Wait::Nfs(Mount::VDSM),
             (true, false) => Wait::Nfs(Mount::hard(600, 2)),
-            (false, _) => Wait::of_multipath(today),
+            (false, _) => Wait::of_multipath(today, self.site.product == Product::Lvm),
         }
     }
 
     /// Returns the wait to recommend with some timeouts.
     pub fn fitting_wait(&self, setting: &Setting) -> Wait {
-        if self.is_on_nfs() { Wait::Nfs(fitting_mount(setting)) } else { Wait::of_multipath(setting) }
+        match self.is_on_nfs() {
+            true => Wait::Nfs(fitting_mount(setting)),
+            false => Wait::of_multipath(setting, self.site.product == Product::Lvm),
+        }
     }
 
-    /// Returns the time to reconnect, in seconds.
-    pub fn reconnect_seconds(&self) -> f64 {
-        let known = self.reconnect.or(self.site.storage.usual_reconnect_seconds());
-        known.map_or_else(|| longest(Mount::VDSM.reconnect()).ceil(), f64::from)
+    fn reconnection(&self) -> Reconnect {
+        match self.reconnect {
+            Some(seconds) => Reconnect::Stated(Range::secs(0, seconds.into())),
+            None => self.site.storage.reconnection(PathTimers::USUAL),
+        }
+    }
+
+    /// Returns the longest time to reconnect after an outage. Both are in seconds.
+    pub fn reconnect_seconds(&self, outage: f64) -> f64 {
+        longest(self.reconnection().after((outage * 1e6) as u64)).ceil()
+    }
+
+    /// Returns the longest outage that hosts see for at most so long, in seconds. 0: they need longer to reconnect.
+    pub(crate) fn outage_within(&self, seen: f64) -> f64 {
+        self.reconnection().outage_within(seen as u64) as f64
     }
 
     /// Returns the tables that carry the statement in a scenario. `wait` has the other lines of its `[[storage]]`.
@@ -105,11 +120,14 @@ impl Statement {
         } else {
             ""
         };
+        let reconnect = self.reconnect.map_or(String::new(), |seconds| {
+            format!(
+                "# How long a host needs to use the storage again when it is back.\nreconnect = \"0s..{seconds}s\"\n"
+            )
+        });
         format!(
-            "[[storage]]\n{wait}{io}# How long a host needs to use the storage again when it is back.\n\
-             reconnect = \"0s..{}s\"\n\n\
+            "[[storage]]\n{wait}{io}{reconnect}\n\
              # Advice about this file fits this cluster.\n[site]\nproduct = \"{}\"\nstorage = \"{}\"\n\n",
-            self.reconnect_seconds(),
             self.site.product.id(),
             self.site.storage.id()
         )

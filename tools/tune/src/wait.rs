@@ -2,15 +2,17 @@
 //! that the leases survive, or the VM gets errors. It must also end before the watchdog fires, because a VM cannot be
 //! killed meanwhile.
 
-use crate::formulas::{POLLING_INTERVAL, Setting};
+use crate::formulas::{Queue, Setting};
 use crate::multipath::Retries;
+use scenarios::delays::PathTimers;
 use scenarios::{Mount, Range};
 
 /// NFS 4.2 keeps the connection to an unreachable server for so many seconds, its lease time. With a wait at least as
 /// long, it then fails an I/O when NFS 3 does.
 const VERSION_4_WAIT: f64 = 90.0;
-/// A mount gives up so many seconds before the earliest reset, which leaves the VM time to end.
-const MARGIN: f64 = 10.0;
+/// A mount counts from the first write after the cut, and has failed it up to 3 s late on emulated hosts. These seconds
+/// allow for both.
+const LATE_FAILURE: f64 = 6.0;
 /// sanlock has signalled the VMs so many seconds after their leases have expired.
 const EXPIRY: f64 = 2.0;
 
@@ -29,13 +31,17 @@ pub(crate) fn longest(micros: Range) -> f64 {
     micros.high as f64 / 1e6
 }
 
+/// Returns the longest wait of a mount that is advised, in seconds.
+pub fn advised_for_mount(setting: &Setting) -> f64 {
+    setting.advised_queue(false) - LATE_FAILURE
+}
+
 /// Returns the mount that fits some timeouts. Its `timeo` is the io_timeout, as vdsm's documentation asks. It waits
 /// until the leases have expired, and for `VERSION_4_WAIT`, unless the watchdog could fire before. If a whole further
 /// attempt is too long for that, `timeo` is a little longer.
 pub fn fitting_mount(setting: &Setting) -> Mount {
     let with = |retrans| Mount::soft(10 * setting.io_timeout as u32, retrans);
-    let ends_in_time =
-        |mount: &Mount| mount.fails_after().is_some_and(|after| longest(after) <= setting.longest_queue() - MARGIN);
+    let ends_in_time = |mount: &Mount| mount.fails_after().is_some_and(|it| longest(it) <= advised_for_mount(setting));
     let attempts = ((setting.lost_after() + EXPIRY).max(VERSION_4_WAIT) / setting.io_timeout).ceil() as u32;
     let mount = (1..attempts).rev().map(with).find(ends_in_time).unwrap_or(with(1));
     let stretched = Mount::soft(
@@ -47,8 +53,8 @@ pub fn fitting_mount(setting: &Setting) -> Mount {
 
 impl Wait {
     /// Returns the `no_path_retry` that fits some timeouts.
-    pub fn of_multipath(setting: &Setting) -> Wait {
-        Wait::Multipath(Retries::new(setting.fitting_retries(POLLING_INTERVAL)))
+    pub fn of_multipath(setting: &Setting, is_for_lvm: bool) -> Wait {
+        Wait::Multipath(Retries::new(setting.fitting_retries(Queue::new(PathTimers::USUAL, is_for_lvm))))
     }
 
     /// Returns the time for which I/O is sure to wait, in seconds.
@@ -56,6 +62,14 @@ impl Wait {
         match self {
             Wait::Multipath(retries) => retries.queues_for(),
             Wait::Nfs(mount) => mount.fails_after().map_or(f64::INFINITY, |after| after.low as f64 / 1e6),
+        }
+    }
+
+    /// Returns the shortest time from the last renewal until I/O fails, in seconds.
+    pub fn after_renewal(self) -> f64 {
+        match self {
+            Wait::Multipath(retries) => Queue::USUAL.after_renewal(retries.count),
+            Wait::Nfs(_) => self.seconds(),
         }
     }
 
@@ -76,7 +90,11 @@ impl Wait {
         match self {
             Wait::Multipath(retries) if retries.count == u32::MAX => "no_path_retry = \"queue\"\n".to_owned(),
             Wait::Multipath(retries) => {
-                format!("# For multipath's polling_interval {POLLING_INTERVAL}.\nno_path_retry = {retries}\n")
+                let PathTimers { polling_interval, fast_io_fail_tmo, .. } = PathTimers::USUAL;
+                format!(
+                    "# Unless stated, polling_interval is {polling_interval} and fast_io_fail_tmo \
+                     {fast_io_fail_tmo}.\nno_path_retry = {retries}\n"
+                )
             }
             Wait::Nfs(mount) => format!(
                 "kind = \"nfs\"\n# The options of the mount. timeo is in tenths of a second.\n{} = true\ntimeo = {}\n\

@@ -5,7 +5,7 @@
 use crate::advice::{Advice, limit, survives, warning};
 use crate::answer::{Answer, IO_TIMEOUTS, LATENCY_MARGIN, Outages, YEAR, poisson};
 use crate::evidence::{Clock, Outage};
-use crate::formulas::Setting;
+use crate::formulas::{MARGIN, Setting};
 use crate::multipath::Retries;
 use crate::wait::Wait;
 use inputs::boot::USUAL_WATCHDOG;
@@ -26,6 +26,10 @@ pub fn listed(items: &[String]) -> String {
         _ => items.join(" and "),
     }
 }
+
+/// The price on oVirt if the margin before a reset leaves no wait that outlasts the leases.
+pub const PAUSE_BEFORE_KILL: &str = "No safe wait outlasts the leases. That has a price: if a host loses its storage for good, its VMs \
+    can pause before sanlock kills them, and are then down for some minutes longer.";
 
 /// Writes a number of seconds in a suitable unit.
 pub fn duration(seconds: f64) -> String {
@@ -165,7 +169,12 @@ pub(crate) fn reason(answer: &Answer, outages: &Outages, everything: &str) -> St
             advice.as_ref().map(|advice| advice.reason_about(&subject)).unwrap_or_default()
         }
         Outages::Assumed { .. } => {
-            let rate = meets_rate(answer, io_timeout, "if outages are as assumed");
+            let rate = match outages.stated_length() {
+                Some(_) => {
+                    meets_rate(answer, io_timeout, &format!("even if outages last {MARGIN} s longer than assumed"))
+                }
+                None => meets_rate(answer, io_timeout, "if outages are as assumed"),
+            };
             misses_stated_length(answer, outages, advice.as_ref()).unwrap_or_default() + &rate
         }
         _ if answer.is_proven() => {
@@ -198,9 +207,9 @@ fn reason_for_none(answer: &Answer, outages: &Outages) -> String {
         Outages::ToSurvive { .. } => {
             let longest = Setting { io_timeout: f64::from(limit), ..answer.current_row().setting };
             format!(
-                "Even io_timeout {limit}, the longest that tune tries, survives only {:.0} s. With it, a dead host's \
+                "Even io_timeout {limit}, the longest that tune tries, is enough only for {:.0} s. With it, a dead host's \
                  lease is free only after about {:.0} s",
-                longest.survives(),
+                longest.covers(),
                 longest.next_owner(0.5)
             )
         }

@@ -125,7 +125,7 @@ fn logs_of_the_system_show_lost_leases_and_lost_paths() {
          Aug  3 13:42:45 n1 kernel: x",
         "tune found 1 outage in 1.2 minutes of logs from 1 host: \
          3 Aug 13:41:35 The storage of n1 was down for 69 s (journal).",
-        Some(13),
+        Some(14),
     );
     // Here, only wdmd reports the lost lease.
     check(
@@ -289,8 +289,8 @@ fn an_outage_without_an_end_gets_no_promise() {
         )
     };
     for (timeout, says) in [
-        (10, "no log line shows its end. If it was over within 106 s, io_timeout 18 is enough."),
-        (20, "no log line shows its end. If it was over within 202 s, io_timeout 34 is enough."),
+        (10, "no log line shows its end. If it was over within 102 s, io_timeout 18 is enough."),
+        (20, "no log line shows its end. If it was over within 204 s, io_timeout 35 is enough."),
         (50, "outlasts every io_timeout up to 60"),
     ] {
         let (_, answer) = outages_and_answer(&[&lost(timeout)], None);
@@ -307,7 +307,7 @@ fn vdsm_writes_its_loggers_in_small_letters() {
         );
         let (found, answer) = outages_and_answer(&[&text], None);
         assert!(found.contains("120 to 150 s (vdsm.log)"), "{found}");
-        assert_eq!(answer.recommended, Some(26));
+        assert_eq!(answer.recommended, Some(27));
     }
 }
 

@@ -237,7 +237,7 @@ impl GateCheck<'_> {
             ),
         };
         if self.judged.seed.is_some_and(hard_cases::is_hard) {
-            text += "This seed is a hard case, with extreme values and with random faults close together.\n";
+            text += "This seed is a hard case, with extreme values and with its faults at the worst moments.\n";
         }
         let expected = self.scenario.expected(self.profile);
         let is_accepting = is_own(self.scenario) && self.retested.is_none() && !expected.witnesses().is_empty();

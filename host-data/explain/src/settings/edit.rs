@@ -27,6 +27,8 @@ pub(super) enum Output {
     /// Under this key in sanlock's status.
     Status(&'static str),
     Multipath,
+    /// In multipath's section `overrides`, for a setting that a subsection `protocol` can change again.
+    Overrides,
     /// In the options of a mount, after this text.
     Mounts(&'static str),
     Engine,
@@ -109,6 +111,12 @@ impl Setting {
         Some(match self.output? {
             Output::Status(key) => format!("sanlock client status -D | grep -w {key}={value}"),
             Output::Multipath => format!("multipathd show config local | grep -w '{}'", self.line(value)),
+            Output::Overrides => {
+                // multipathd indents a line of the section itself by one tab.
+                let section = "multipathd show config local | sed '1,/^overrides/d'";
+                let (key, line) = (self.key, self.line(value));
+                format!("{section} | grep -x '.{line}' && ! {section} | grep {key} | grep -vw {value}")
+            }
             Output::Mounts(before) => format!("grep -w {before}{value} /proc/mounts"),
             Output::Engine => format!("engine-config -g {} | grep -w {value}", self.key),
         })

@@ -376,17 +376,21 @@ pub static ISCSI_RECOVERY: Setting = Setting {
     key: "fast_io_fail_tmo",
     synonyms: &["replacement_timeout", "recovery_tmo"],
     program: "iSCSI",
-    place: "section defaults",
+    place: "section overrides",
     before_value: "fast_io_fail_tmo ",
-    home: Home::Multipath("defaults"),
-    output: Some(Output::Multipath),
-    means: "This sets how long iSCSI holds I/O back for a lost session, before the path fails and multipath begins \
-        to count. leaselab counts with 5, the value of vdsm and multipath's default.",
-    set_in: "It is `fast_io_fail_tmo` in multipath's section `defaults`.",
-    overridden_by: "It overrides `replacement_timeout` of iscsid.conf, which is 120 s, and counts without multipath.",
-    takes_effect: "It counts when multipathd sets up or reloads the map.",
-    shown_by: "`/sys/class/iscsi_session/session*/recovery_tmo` has it.",
-    source: "vdsm, `storage/mpathconf.py`.",
+    home: Home::Multipath("overrides"),
+    output: Some(Output::Overrides),
+    means: "This sets how long iSCSI or Fibre Channel holds I/O back for a lost path, before the path fails and \
+        multipath begins to count. Advice counts with 5, the value of vdsm and multipath's default. multipath has \
+        built-in values of 10 for 3PAR and Pure, and of 15 for PowerStore and InfiniBox.",
+    set_in: "It is `fast_io_fail_tmo` in multipath's section `overrides`, in a file `/etc/multipath/conf.d/*.conf`.",
+    overridden_by: "A subsection `protocol` overrides it. It overrides `devices`, multipath's built-in values for \
+        arrays, and `defaults`. With `off` or 0, or without multipath, iSCSI keeps `replacement_timeout` of \
+        iscsid.conf, which is 120 s by default.",
+    takes_effect: "It counts after `multipathd reconfigure`.",
+    shown_by: "`multipathd show config local` prints it. For iSCSI, `/sys/class/iscsi_session/session*/recovery_tmo` \
+        has it.",
+    source: "multipath-tools, `select_fast_io_fail` and `sysfs_set_session_tmo`; vdsm, `storage/mpathconf.py`.",
 };
 
 /// How long oVirt's engine waits for vdsm.

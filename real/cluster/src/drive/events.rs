@@ -38,6 +38,7 @@ impl Driver<'_> {
                 };
                 hosts.into_iter().try_for_each(|host| self.on_event(index, event, host))?;
             }
+            Due::Deadline(aim) => self.on_deadline(aim)?,
             Due::PowerOn(host) => self.power_on(host)?,
             Due::Mend(host, mut storages) => {
                 let now = self.rack.now();

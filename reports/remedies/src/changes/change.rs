@@ -1,6 +1,7 @@
 //! A *change* is a list of settings, each with the words for its cause, its place and its price.
 
 use super::has_ovirt;
+use super::waits::can_pause_before_kill;
 use crate::cause::{Cause, Culprit, Key};
 use explain::settings::SOFT_RISK;
 use model::harm::RunHarm;
@@ -158,6 +159,11 @@ impl Change {
         let asks_early = changed.manager.settings.renewed < u64::from(policy_interval(seconds)) * 1_000_000;
         if has_ovirt(changed) && asks_early && timeouts.io_timeout > slowest(original).io_timeout {
             all.push(fencing_price(seconds));
+        }
+        if self.0.iter().any(|item| item.sets_timeout() || item.key == Key::FailsAfter)
+            && can_pause_before_kill(changed)
+        {
+            all.push(tune::words::PAUSE_BEFORE_KILL.to_owned());
         }
         if self.0.iter().any(|item| item.sets_timeout() || item.key == Key::Lease)
             && changed.hosts.iter().any(|host| profile_of_host(host, profile) == ProfileName::Sanlock51)

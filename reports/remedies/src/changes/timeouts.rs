@@ -5,11 +5,13 @@ use crate::cause::Key;
 use crate::hosts::Setting;
 use explain::settings::{KILL_GRACE, WATCHDOG_TIMEOUT};
 use model::Instant;
-use reports::account::{Oddity, SECOND, State, longest_reconnect, tune_command};
-use scenarios::moments::{is_cut, length_of_outage};
+use reports::account::{Oddity, SECOND, State, tune_command};
+use scenarios::delays::{Multipath, PathTimers, Retries};
+use scenarios::moments::{is_cut, length_of_outage, time_to_reconnect};
 use scenarios::timeouts::{io_timeouts, timeouts};
-use scenarios::{Fault, ProfileName, Range, Scenario};
-use tune::advice::surviving_io_timeout;
+use scenarios::{Fault, ProfileName, Range, Scenario, StorageKind};
+use std::collections::BTreeSet;
+use tune::advice::covering_io_timeout;
 use tune::scripted::slowest;
 use tune::statement::product_of;
 use tune::{edits, formulas, hazard};
@@ -43,6 +45,18 @@ pub(super) fn watchdog_for(scenario: &Scenario, profile: ProfileName) -> Option<
         })
 }
 
+/// Returns the scenario in which each multipath storage with writers states its settings, so that it has their delays.
+fn with_delays_of_multipath(scenario: &Scenario) -> Scenario {
+    let mut real = scenario.clone();
+    let has_writers = !scenario.vms.is_empty() || !scenario.lvm.is_empty();
+    for (index, storage) in scenario.storages.iter().enumerate() {
+        if has_writers && storage.kind == StorageKind::Multipath && scenario.path_timers(index).is_none() {
+            real.set_multipath(index, Multipath::new(Retries::ForEver, PathTimers::USUAL));
+        }
+    }
+    real
+}
+
 fn has_only_sanlock_5(scenario: &Scenario, profile: ProfileName) -> bool {
     scenario.hosts.iter().all(|host| scenarios::profile_of_host(host, profile) == ProfileName::Sanlock51)
 }
@@ -59,7 +73,9 @@ impl Proposals<'_> {
         let differs = |what: &str, setting| format!("{what} differs from its default: {}.", self.values(setting));
         let mut items = Vec::new();
         if io_timeouts(self.scenario) != Range::exactly(IO_TIMEOUT) && IO_TIMEOUT >= self.least_io_timeout() {
-            let cause = differs("sanlock's time limit for one disk request", Setting::IoTimeout);
+            let cause = self
+                .early_pause()
+                .unwrap_or_else(|| differs("sanlock's time limit for one disk request", Setting::IoTimeout));
             items.push(self.io_timeout_of(IO_TIMEOUT, cause, BACK, NEW_IO_TIMEOUT));
         }
         if self.any_host(|host| host.watchdog.is_some_and(|time| time != Range::exactly(WATCHDOG))) {
@@ -82,27 +98,38 @@ impl Proposals<'_> {
 
     pub(super) fn add_io_timeout_for_outage(&mut self) {
         let (Some(worst), own) = (self.worst_outage(), self.outages().max()) else { return };
+        // A `no_path_retry` follows the io_timeout, and with it hosts need time to reconnect.
+        let real = with_delays_of_multipath(self.scenario);
+        let with_retries = Proposals { scenario: &real, ladders: Vec::new(), ..*self };
+        let worst_with_retries = with_retries.worst_outage().unwrap_or(worst);
         let how = |seconds: u64| {
             // `tune` must arrive at the value that was tested.
-            let outage = if seconds == surviving_io_timeout(worst) {
-                worst
+            let is_covered = |outage: &u64| covering_io_timeout(*outage) == seconds;
+            let outage = [worst_with_retries, worst].into_iter().find(is_covered);
+            let outage = outage.unwrap_or(self.timeouts_with(seconds).covers() as u64);
+            let has_retries = outage >= worst_with_retries;
+            let command = tune_command(if has_retries { &real } else { self.scenario }, outage);
+            let how = format!("`{command}` says how to change the io_timeout safely.");
+            let (seen, reconnect) =
+                if has_retries { (worst_with_retries, worst_with_retries - worst) } else { (worst, 0) };
+            if self.joined_outage() == Some(worst) {
+                format!("It allows for {seen} s without storage, because the gate joins two outages. {how}")
+            } else if reconnect > 0 {
+                format!("It allows for {reconnect} s to reconnect. {how}")
             } else {
-                self.timeouts_with(seconds).survives() as u64
-            };
-            let how = format!("`{}` says how to change the io_timeout safely.", tune_command(self.scenario, outage));
-            match self.joined_outage() == Some(worst) {
-                true => format!("It allows for {worst} s without storage, because the gate joins two outages. {how}"),
-                false => how,
+                how
             }
         };
-        let too_long = own.filter(|outage| surviving_io_timeout(*outage) > self.io_timeout());
+        let too_long = own.filter(|outage| *outage as f64 > self.timeouts_with(self.io_timeout()).survives());
         let cause = format!(
             "{}{}. A host gives up its leases after 8 io_timeouts without a renewal.",
             self.values(Setting::IoTimeout),
             too_long.map_or(String::new(), |outage| format!(", which is too short for an outage of {outage} s"))
         );
-        let values = [surviving_io_timeout(worst), surviving_io_timeout(worst) + 1, worst / 5 + 2].into_iter();
+        let least = covering_io_timeout(worst);
+        let values = BTreeSet::from([least, least + 1, worst / 5 + 2, covering_io_timeout(worst_with_retries)]);
         let items = values
+            .into_iter()
             .filter(|seconds| *seconds > self.io_timeout())
             .map(|it| self.io_timeout_of(it, cause.clone(), "", &how(it)));
         for item in items.collect::<Vec<_>>() {
@@ -133,7 +160,7 @@ impl Proposals<'_> {
     pub(super) fn add_other_io_timeouts(&mut self) {
         let (own, values) = (slowest(self.scenario).io_timeout as u64, self.values(Setting::IoTimeout));
         let step = |seconds, cause: &str| self.io_timeout_of(seconds, cause.to_owned(), "", NEW_IO_TIMEOUT);
-        let too_long = self.wait_for_lease(&values);
+        let too_long = self.early_pause().unwrap_or_else(|| self.wait_for_lease(&values));
         let too_short = format!("{values}. A host gives up its leases after 8 io_timeouts without a renewal.");
         let shorter = (self.least_io_timeout()..own.min(2 * IO_TIMEOUT_MAX))
             .rev()
@@ -225,8 +252,8 @@ impl Proposals<'_> {
         let own = slowest(self.scenario).io_timeout as u64;
         self.outages()
             .chain(self.joined_outage())
-            .map(surviving_io_timeout)
-            .filter(|needed| *needed <= own)
+            .filter(|outage| *outage as f64 <= self.timeouts_with(own).survives())
+            .map(covering_io_timeout)
             .fold(IO_TIMEOUT_MIN, u64::max)
     }
 
@@ -239,8 +266,9 @@ impl Proposals<'_> {
     fn joined_outage(&self) -> Option<u64> {
         let cuts =
             [Fault::CutOne, Fault::CutAll, Fault::PathFails].into_iter().filter_map(|it| self.scenario.faults.get(it));
-        let micros = cuts.map(|wish| wish.lasts.high + longest_reconnect(self.scenario)).max()?;
-        Some((2 * micros).div_ceil(SECOND)).filter(|seconds| *seconds < OUTAGE_MAX)
+        let cut = cuts.map(|wish| wish.lasts.high).max()?;
+        let seen = |micros: u64| micros + time_to_reconnect(self.scenario, micros, |_| true).high;
+        Some(seen(seen(cut) + cut).div_ceil(SECOND)).filter(|seconds| *seconds < OUTAGE_MAX)
     }
 
     /// Returns the length of each outage for which one would choose timeouts, as a host sees it, in seconds.

@@ -13,6 +13,7 @@ use scenarios::{
 use std::collections::BTreeMap;
 use std::ops::Range;
 use tune::hazard::{against, hazards};
+use tune::scripted::outage_without_margin;
 
 /// The runs whose kills and resets are counted. Whether an outage kills depends on the renewal phase.
 const FEW_RUNS: (RunKind, Range<u64>) = (RunKind::Plain, 0..8);
@@ -173,9 +174,15 @@ impl<'a> Runs<'a> {
         Experiment::with(scenario, *profile, &self.settings(change)).ok()
     }
 
-    /// Like [`Runs::experiment`], but also refuses a change with a hazard.
+    /// Like [`Runs::experiment`], but also refuses a change with a hazard, or without the margin.
     fn safe_experiment(&self, change: &Change, file: usize) -> Option<Experiment<'static>> {
-        self.experiment(change, file).filter(|it| self.hazard(it, change, file).is_none())
+        let experiment = self.experiment(change, file)?;
+        let lacks_margin =
+            change.settings().value("io_timeout").is_some() && outage_without_margin(experiment.scenario()).is_some();
+        if lacks_margin || self.hazard(&experiment, change, file).is_some() {
+            return None;
+        }
+        Some(experiment)
     }
 
     fn hazard(&self, changed: &Experiment<'_>, change: &Change, file: usize) -> Option<&'static str> {

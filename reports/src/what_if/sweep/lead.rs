@@ -232,7 +232,9 @@ impl Sweep {
                  host dies."
             ));
         }
-        let mut waits = choice.points.iter().filter_map(|point| point.wait.as_deref()).collect::<Vec<_>>();
+        // Users set the wait on their hosts, but not the time to reconnect.
+        let of_hosts = choice.points.iter().filter_map(|point| point.wait.as_deref()?.split(",reconnect=").next());
+        let mut waits = of_hosts.collect::<Vec<_>>();
         waits.sort_unstable();
         waits.dedup();
         if !waits.is_empty() {

@@ -189,7 +189,11 @@ impl Faults<'_> {
     }
 
     fn recovery_of(&self, storage: usize) -> u64 {
-        let waits = [self.scenario.reconnect(storage), self.scenario.mount(storage).and_then(Mount::wait_to_open)];
+        let reconnect = match self.scenario.server(storage) {
+            Some(_) => self.scenario.reconnect(storage),
+            None => self.scenario.reconnection(storage).map(|it| it.after(self.in_a_row(&[CutOne, CutAll, PathFails]))),
+        };
+        let waits = [reconnect, self.scenario.mount(storage).and_then(Mount::wait_to_open)];
         sum(waits.into_iter().flatten().map(|wait| wait.high))
     }
 

@@ -13,9 +13,9 @@ const COVERED: Covered = Covered {
     keys: &[
         (
             &["cluster", "host"],
-            "hosts no_path_retry io_timeout watchdog test_interval kill_grace starts release profile label id name",
+            "hosts no_path_retry polling_interval fast_io_fail_tmo io_timeout watchdog test_interval kill_grace starts release profile label id name",
         ),
-        (&["storage"], "name fails_after no_path_retry"),
+        (&["storage"], "name fails_after no_path_retry polling_interval fast_io_fail_tmo"),
         (&["lockspace", "resource"], "name storage io_timeout leases format lockspace num_hosts"),
         (&["workload"], "processes style hold idle retry respawn rejoin reboot inquire zero_hold_one_in"),
     ],

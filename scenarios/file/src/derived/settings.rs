@@ -21,10 +21,14 @@ pub(super) struct Covered {
 const COVERED: [(&[&str], &str); 7] = [
     (
         &["cluster", "host"],
-        "hosts lvm no_path_retry io_timeout watchdog device use_watchdog test_interval kill_grace clock workers starts \
-     release profile label id ids name our_host_name",
+        "hosts lvm no_path_retry polling_interval fast_io_fail_tmo io_timeout watchdog device use_watchdog \
+     test_interval kill_grace clock workers starts release profile label id ids name our_host_name",
     ),
-    (&["storage"], "name kind fails_after no_path_retry timeo retrans soft hard vers server grace served_by reconnect"),
+    (
+        &["storage"],
+        "name kind fails_after no_path_retry polling_interval fast_io_fail_tmo timeo retrans soft hard vers \
+     server grace served_by reconnect",
+    ),
     (&["lockspace", "resource"], "name storage io_timeout leases timeout format lockspace num_hosts"),
     (
         &["workload"],

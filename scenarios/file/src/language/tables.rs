@@ -11,8 +11,8 @@ use super::usage::{
 };
 use super::{FAULT, Kind, Missing, OPEN, Row, Section};
 use crate::cluster::HOST_NAME_MAX;
+use crate::delays::Retries;
 use crate::lvm::{GROUPS_MAX, LOCKSPACE_PREFIX, VOLUMES_MAX};
-use crate::retries;
 use lease_core::format;
 use model::setup::{DISKS_MAX, HOSTS_MAX, LOCKSPACES_MAX, RESOURCES_MAX, VMS_MAX};
 
@@ -114,8 +114,13 @@ pub static SECTIONS: &[Section] = sections! {
         /// The release of LVM on all hosts, from 2.03.16 to 2.03.42, in a file with a `[[volume_group]]`. Choices of
         /// `lock_args` and verbs that this release lacks are refused.
         "lvm": Text("a release of LVM"), Is("\"2.03.42\""), setting(RUNS | LVM);
-        /// multipath's setting, for each `[[storage]]` of that kind that states neither this key nor `fails_after`.
-        "no_path_retry": Text(retries::VALUES), Is("16"), setting(RUNS).needs(Need::QueuedIo);
+        /// multipath's setting, for each `[[storage]]` of that kind that does not state this key.
+        "no_path_retry": Text(Retries::VALUES), Means("as `fails_after` and `reconnect` say, or 16 beside a timer"),
+            setting(RUNS).needs(Need::QueuedIo);
+        /// The same for this key.
+        "polling_interval": Seconds(1, 600), Means("5 beside another key of multipath"), setting(RUNS);
+        /// The same for this key.
+        "fast_io_fail_tmo": Seconds(1, 600), Means("5 beside another key of multipath"), setting(RUNS).needs(Need::FailingIo);
     }
     "hosts" in ["cluster", "host"] {
         /// How long sanlock waits for one I/O (its option `-o`). Nearly all lease timeouts derive from it. With `beyond
@@ -196,10 +201,15 @@ pub static SECTIONS: &[Section] = sections! {
         /// How long the I/O of a VM waits for a lost path before it fails.
         "fails_after": Duration, Follows("`\"80s..90s\"`, or `\"60s\"` for `nfs`", "\"80s..90s\""),
             setting(RUNS).needs(Need::FailingIo);
-        /// multipath's setting, in place of `fails_after`: how long the I/O of VMs and volumes waits for a lost path.
-        /// Each retry takes 5 s, as with `polling_interval 5`, and multipath needs up to 10 s more. `"fail"` is 0, and
-        /// `"queue"` waits until the path is back.
-        "no_path_retry": Text(retries::VALUES), Follows("as in `[cluster]`", "16"), setting(RUNS).needs(Need::QueuedIo);
+        /// multipath's setting: for how many retries the I/O of VMs and volumes waits for a lost path, unless
+        /// `fails_after` says so. `"fail"` is 0, and `"queue"` waits until the path is back. With this key or one of the next two,
+        /// the storage has [the delays of real hosts](../concepts/storage-delays.md).
+        "no_path_retry": Text(Retries::VALUES), Means("as in `[cluster]`"), setting(RUNS).needs(Need::QueuedIo);
+        /// multipath's setting: the length of a retry, and the time between two tests of a failed path.
+        "polling_interval": Seconds(1, 600), Means("as in `[cluster]`"), setting(RUNS);
+        /// multipath's setting: how long a lost session holds I/O back before the retries begin. For `off`, write
+        /// iscsid's `replacement_timeout`, which is 120 by default.
+        "fast_io_fail_tmo": Seconds(1, 600), Means("as in `[cluster]`"), setting(RUNS).needs(Need::FailingIo);
         /// With `kind = "nfs"`, the mount option of this name, in tenths of a second. Mount options replace
         /// `fails_after`. If a file sets one, the others default to vdsm's values.
         "timeo": Number(10, 6000), Means("100 beside another mount option"), setting(RUNS);
@@ -243,7 +253,7 @@ pub static SECTIONS: &[Section] = sections! {
         ]), Means("`report` without a manager, and otherwise `stop`, with a warning if a pass for plain libvirt relies on it"), setting(RUNS).needs(Need::Vms);
         /// How long a host needs to use the storage again when a cut is over, as for iSCSI's new login. Until then its
         /// path hangs, and a further cut continues the outage.
-        "reconnect": Duration, Means("no time, or `\"0s..10s\"` with mount options"), setting(RUNS);
+        "reconnect": Duration, Means("[as on real hosts](../concepts/storage-delays.md) with keys of multipath or mount options, and otherwise no time"), setting(RUNS);
     }
     "lockspace" in ["lockspace"] {
         /// The name of the lockspace.

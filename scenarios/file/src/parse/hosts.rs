@@ -9,6 +9,7 @@ use super::{Allowances, Read, lvm};
 use crate::cluster::{HOST_NAME_MAX, HostPlan, LockspacePlan, default_label};
 use crate::extras::Extras;
 use crate::language;
+use crate::multipath::MultipathKeys;
 use crate::profile::ProfileName;
 use crate::random::{Range, Signed};
 use crate::reader::{Located, Names, Reader};
@@ -202,8 +203,8 @@ fn read_cluster(
         overwrite(&mut usual.failure_age, table.number("failure_age")?);
     }
     read_host_keys(table, &mut usual, allowed, lockspaces)?;
-    // The storages have already taken this key.
-    table.retries()?;
+    // The storages have already taken these keys.
+    MultipathKeys::read(table)?;
     Ok((count, usual))
 }
 

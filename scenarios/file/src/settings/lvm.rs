@@ -1,6 +1,6 @@
 //! The settings of a scenario with volume groups. Each applies to all groups.
 
-use super::{OF_HOSTS, OF_LOCKSPACES, Settings, as_comment, forget_sanlock_3, set_retries, table_mut, tables_mut};
+use super::{OF_HOSTS, OF_LOCKSPACES, Settings, as_comment, forget_sanlock_3, table_mut, tables_mut};
 use crate::origin::with_text;
 use crate::scenario::Scenario;
 use model::lvm::LvmRelease;
@@ -38,7 +38,6 @@ fn set_release(file: &mut Table, release: &str) {
 /// Applies a setting that is not one of the hosts. `text` is its `value` as the user wrote it.
 pub(super) fn set(file: &mut Table, key: &str, text: &str, value: Value) -> Result<(), String> {
     let value = match (key, text) {
-        ("no_path_retry", _) => return set_retries(file, text),
         ("lvm", _) => {
             set_release(file, text);
             return Ok(());

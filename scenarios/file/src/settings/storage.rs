@@ -1,4 +1,4 @@
-//! The settings of storages, apart from `no_path_retry`: the mount options of NFS, `reconnect` and `error_policy`.
+//! The settings of storages, apart from those of multipath: the mount options of NFS, `reconnect` and `error_policy`.
 //! `fails_after` also limits the wait of a storage of the kind `hard`.
 
 use super::tables_mut;

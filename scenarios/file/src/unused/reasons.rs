@@ -2,10 +2,12 @@
 
 use super::entries::Entry;
 use super::{lasting, worlds};
+use crate::delays::Reconnect;
 use crate::faults::Fault;
 use crate::language::usage::{BALLOTS, Need, POOL, RUNS, WITH_RESOURCE, WITH_TIME};
-use crate::moments::is_repair;
+use crate::moments::{is_cut, is_repair};
 use crate::mount::Mount;
+use crate::multipath;
 use crate::origin::is_generated;
 use crate::profile::ProfileName;
 use crate::scenario::{Command, Scenario, client_of};
@@ -120,6 +122,12 @@ fn has_each_host_its_own(file: &Table, entry: &Entry<'_>) -> bool {
     !hosts.is_empty() && hosts.iter().all(|host| host.get(entry.row.key).is_some_and(replaces))
 }
 
+fn reconnects_with_multipath(scenario: &Scenario) -> bool {
+    let can_be_cut = scenario.has_random_faults() || scenario.script.iter().any(|event| is_cut(&event.command));
+    let mut all = (0..scenario.storages.len()).filter_map(|storage| scenario.reconnection(storage));
+    can_be_cut && all.any(|it| matches!(it, Reconnect::Iscsi(_) | Reconnect::FibreChannel(_)))
+}
+
 fn unmet(need: Need, scenario: &Scenario, entry: &Entry<'_>) -> Option<Reason> {
     let (place, plan) = (worlds::place_of(scenario).0, scenario.check.as_ref().map(|check| &check.plan));
     let (has_vms, has_volumes) = (!scenario.vms.is_empty(), !scenario.lvm.is_empty());
@@ -139,6 +147,12 @@ fn unmet(need: Need, scenario: &Scenario, entry: &Entry<'_>) -> Option<Reason> {
         }
         Need::FailingIo if has_vms || has_volumes => {
             (scenario.storages.get(entry.index)?.kind != StorageKind::Hard, Reason::HardStorage)
+        }
+        // Without writers, the keys of multipath still make hosts reconnect.
+        Need::QueuedIo | Need::FailingIo
+            if multipath::KEYS.contains(&entry.row.key) && reconnects_with_multipath(scenario) =>
+        {
+            return None;
         }
         Need::QueuedIo | Need::FailingIo => (has_vms || has_volumes, Reason::NoQueuedIo),
         Need::SoftNfs3 => (scenario.mount(entry.index).is_some_and(Mount::can_keep_failed_writes), Reason::NoSoftNfs3),

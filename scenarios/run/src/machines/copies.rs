@@ -11,7 +11,9 @@ use lease_core::numbers::Lver;
 use model::Instant;
 use model::manager::Report;
 use model::setup::{Host, Process};
+use scenario_file::hard_cases::Corner;
 use scenario_file::random::RandomStream;
+use scenario_file::random::Range;
 use scenario_file::timers::SECOND;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -198,6 +200,12 @@ impl Machines {
             check: queue.entry(QueuedStep::Vm(VmStep::Check(Host(host as u8)))),
             invalid: BTreeSet::new(),
         };
+        let corner = Corner::of(scenario, case.seed);
+        let mut draw_wait = |range: Range| match corner {
+            Some(Corner { waits_longest: true, .. }) => range.high,
+            Some(_) => range.low,
+            None => dice.setting(range),
+        };
         Machines {
             agents: hosts.clone().filter(|_| !scenario.vms.is_empty()).map(agent).collect(),
             started: BTreeSet::new(),
@@ -207,7 +215,7 @@ impl Machines {
             // Only guests, agents and volumes need these times, so a run without them draws none.
             gives_up: match scenario.vms.is_empty() && scenario.lvm.is_empty() {
                 true => Vec::new(),
-                false => scenario.storages.iter().map(|storage| dice.setting(storage.gives_up)).collect(),
+                false => scenario.storages.iter().map(|storage| draw_wait(storage.gives_up)).collect(),
             },
         }
     }

@@ -11,6 +11,7 @@ use lease_core::api::Signal;
 use model::setup::{Host, Process};
 use model::{Action, Illegal, Instant};
 use scenario_file::behaviours::DRAINED_RELEASE;
+use scenario_file::delays::Multipath;
 use scenario_file::error_policy::ErrorPolicy;
 use scenario_file::random::Range;
 use scenario_file::reliance::Reliance;
@@ -145,9 +146,15 @@ fn fails_at(cx: &Context<'_, impl HasMachines>, write: &Write) -> Instant {
 pub(super) fn wait_for_path(cx: &Context<'_, impl HasMachines>, host: Host, disk: DiskId, issued: Instant) -> u64 {
     let storage = usize::from(disk.0);
     let silent = cx.run_sink.cut_since(host, disk).map_or(0, |since| issued.0.saturating_sub(since.0));
-    match cx.case.scenario.mount(storage).filter(|mount| mount.is_version_4) {
-        Some(mount) => mount.waits(silent).unwrap_or(u64::MAX),
-        None => cx.actors.machines().gives_up[storage],
+    if let Some(mount) = cx.case.scenario.mount(storage).filter(|mount| mount.is_version_4) {
+        return mount.waits(silent).unwrap_or(u64::MAX);
+    }
+    let drawn = cx.actors.machines().gives_up[storage];
+    // The low end of that range needs a session that was idle before the cut. A VM may be idle, but sanlock renews.
+    let after_reply = cx.case.scenario.multipath(storage).and_then(Multipath::fails_after_reply);
+    match (cx.last_replies.get(&(host, disk)), after_reply) {
+        (Some(reply), Some(least)) => drawn.max(reply.after_micros(least).0.saturating_sub(issued.0)),
+        _ => drawn,
     }
 }
 

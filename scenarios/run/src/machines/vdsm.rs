@@ -93,23 +93,22 @@ pub(crate) fn check_domains(cx: &mut Context<'_, impl HasMachines>, entry: Entry
         match cx.run_sink.cut_since(host, disk) {
             None if cx.actors.machines_mut().vdsm(host).invalid.remove(&disk) => on_domain_valid(cx, host, disk),
             None => {}
-            Some(since) => {
-                let fails = read_fails_at(cx, host, disk, since).min(cx.now.after_micros(READ_TIMEOUT));
+            Some(_) => {
+                let fails = read_fails_at(cx, host, disk).min(cx.now.after_micros(READ_TIMEOUT));
                 cx.schedule_once(QueuedStep::Vm(VmStep::CheckFails(host, disk)), fails);
             }
         }
     }
 }
 
-/// Returns when the storage fails a read that is issued now, on a path that was lost at `since`.
-fn read_fails_at(cx: &Context<'_, impl HasMachines>, host: Host, disk: DiskId, since: Instant) -> Instant {
-    let gives_up = cx.actors.machines().gives_up[usize::from(disk.0)];
+/// Returns when the storage fails a read that is issued now, on a path that is lost.
+fn read_fails_at(cx: &Context<'_, impl HasMachines>, host: Host, disk: DiskId) -> Instant {
     match (cx.world.disk(disk).path(PathId(host.0)), cx.case.scenario.storages[usize::from(disk.0)].kind) {
         (Ok(PathState::Hung), StorageKind::Hard) => Instant::NEVER,
         (Ok(PathState::Hung), StorageKind::Nfs) => {
             cx.now.after_micros(super::guest::wait_for_path(cx, host, disk, cx.now))
         }
-        (Ok(PathState::Hung), StorageKind::Multipath) => since.after_micros(gives_up),
+        (Ok(PathState::Hung), StorageKind::Multipath) => super::guest::queues_until(cx, host, disk),
         // A path that returns errors, or whose device is gone, fails the read at once.
         _ => cx.now,
     }

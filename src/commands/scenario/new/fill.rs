@@ -6,8 +6,10 @@
 use super::{HOST_DIES, New};
 use harness::internal::input::templates::{self, Template};
 use import::toml_string;
+use reports::account::SECOND;
+use scenarios::delays::{PathTimers, Reconnect};
 use scenarios::{Product, ProfileName};
-use tune::advice::surviving_io_timeout;
+use tune::advice::covering_io_timeout;
 use tune::formulas::Setting;
 use tune::multipath::Retries;
 use tune::statement::{
@@ -80,12 +82,16 @@ pub(super) fn text(template: &str, arguments: &New, statement: Option<Statement>
         Some(statement) => tables_of(statement, wait, &hosts[usize::from(!loses_engine)]),
         None => format!("[[storage]]\n{wait}\n"),
     };
+    let is_for_lvm = product == Some(Product::Lvm) || template.contains("[[volume_group]]");
     let today = Setting::new(*io_timeout as f64);
-    let usual_wait = statement.map_or(Wait::of_multipath(&today), |stated| stated.usual_wait(&today));
+    let usual_wait = statement.map_or(Wait::of_multipath(&today, is_for_lvm), |stated| stated.usual_wait(&today));
     let stated = statement.map(|_| storage(&usual_wait.keys()));
-    let surviving = surviving_io_timeout(OUTAGE + statement.map_or(0, |stated| stated.reconnect_seconds() as u64));
+    let of_iscsi = Reconnect::Iscsi(PathTimers::USUAL).after(OUTAGE * SECOND).high.div_ceil(SECOND);
+    let reconnect = statement.map_or(of_iscsi, |stated| stated.reconnect_seconds(OUTAGE as f64) as u64);
+    let surviving = covering_io_timeout(OUTAGE + reconnect);
     let advised = Setting::new(surviving as f64);
-    let advised_wait = statement.map_or(Wait::of_multipath(&advised), |stated| stated.fitting_wait(&advised));
+    let advised_wait =
+        statement.map_or(Wait::of_multipath(&advised, is_for_lvm), |stated| stated.fitting_wait(&advised));
     let has_vms = template.contains("{machines") && product != Some(Product::Lvm);
     let start_by_hand = |name: &String| {
         let (name, first, second, at) = (toml_string(name), &hosts[0], &hosts[1], 60 + 6 * io_timeout);

@@ -42,6 +42,8 @@ pub(super) struct Host {
     joined: Option<String>,
     /// Lines of the status about further lockspaces, which no step changes.
     pub(super) other_lockspaces: &'static str,
+    /// A subsection of multipath's `overrides`, which no step changes.
+    pub(super) protocol: &'static str,
     has_vms: bool,
     /// libvirt's active units. A socket cannot start while the service runs.
     pub(super) libvirt_units: BTreeSet<String>,
@@ -95,6 +97,7 @@ impl Host {
             running,
             joined: None,
             other_lockspaces: "",
+            protocol: "",
             has_vms: true,
             libvirt_units,
             fields,
@@ -153,12 +156,26 @@ impl Host {
 
     fn configure_multipath(&mut self) {
         let text = self.text("multipath.conf", "multipath/conf.d");
-        for (section, key) in
-            [("overrides", "no_path_retry"), ("defaults", "polling_interval"), ("defaults", "fast_io_fail_tmo")]
-        {
+        let value = |section: &str, key: &str| {
             let own: String = text.split('}').filter(|it| it.trim_start().starts_with(section)).collect();
-            self.running.insert(key, number_after(&own, key).unwrap_or_default());
+            number_after(&own, key)
+        };
+        for (section, key) in [("overrides", "no_path_retry"), ("defaults", "polling_interval")] {
+            self.running.insert(key, value(section, key).unwrap_or_default());
         }
+        let key = "fast_io_fail_tmo";
+        let [of_overrides, of_array, of_defaults] = ["overrides", "devices", "defaults"].map(|it| value(it, key));
+        let line = |seconds: &Option<String>| seconds.as_ref().map_or(String::new(), |it| format!("\t{key} {it}\n"));
+        let [interval, retries] =
+            ["polling_interval", "no_path_retry"].map(|key| format!("\t{key} {}\n", self.running[key]));
+        let mut printed = format!("defaults {{\n{interval}{}}}\n", line(&of_defaults));
+        if of_array.is_some() {
+            printed +=
+                &format!("devices {{\n\tdevice {{\n\t\tvendor V\n\t\tproduct P\n\t{}\t}}\n}}\n", line(&of_array));
+        }
+        printed += &format!("overrides {{\n{retries}{}{}}}\n", line(&of_overrides), self.protocol);
+        self.running.insert("multipath", printed);
+        self.running.insert(key, of_overrides.or(of_array).or(of_defaults).unwrap_or("5".into()));
     }
 
     /// A lockspace that is joined keeps its io_timeout, and a mount its options.
@@ -227,9 +244,7 @@ impl Host {
         status += self.other_lockspaces;
         let mounts: Vec<_> =
             self.mounts.iter().map(|(mount, options)| format!("{mount} nfs rw,vers=3,{options} 0 0\n")).collect();
-        let [interval, fail, retries] =
-            ["polling_interval", "fast_io_fail_tmo", "no_path_retry"].map(|key| format!("\t{key} {}\n", value(key)));
-        let multipath = format!("defaults {{\n{interval}{fail}}}\noverrides {{\n{retries}}}\n");
+        let multipath = value("multipath").clone();
         for (file, text) in
             [("status", status), ("mounts", mounts.concat()), ("multipath", multipath), ("calls", String::new())]
         {
@@ -322,7 +337,8 @@ impl Host {
         }
         if self.mounts.is_empty() {
             assert_eq!(self.running["polling_interval"], "5");
-            return vec![format!("{all},no_path_retry={}", self.running["no_path_retry"])];
+            let [retries, fast_fail] = ["no_path_retry", "fast_io_fail_tmo"].map(|key| &self.running[key]);
+            return vec![format!("{all},no_path_retry={retries},fast_io_fail_tmo={fast_fail}")];
         }
         let mut each: Vec<_> =
             self.mounts.values().map(|it| format!("{all},{}", it.replacen(',', "=true,", 1))).collect();

@@ -2,21 +2,18 @@
 //! order: in the settings of the map, in `overrides`, in `devices` and its built-in table, and in `defaults`.
 //!
 //! An *array* is a storage system, known by vendor and product. When all paths of a map are down, multipath *queues*
-//! I/O for `no_path_retry` checks (a `Retry`). A client cannot be killed while its I/O is queued, so after a lost lease
-//! the watchdog may reset the host.
+//! I/O for `no_path_retry` checks (a `Retry`), which begin when `fast_io_fail_tmo` has passed. Each of the two may come
+//! from another section. A client cannot be killed while its I/O waits, so after a lost lease the watchdog may reset
+//! the host.
 
-use super::hardware::ARRAYS;
-use super::multipath::{Device, Listing, Located, Multipath, Retry, Values};
+use super::hardware::{ARRAYS, FAST_FAILS};
+use super::multipath::{Device, FastFail, Listing, Located, Multipath, Retry, Values};
 use super::patterns::{example, matches};
-use super::storage::OwnDisks;
+use super::storage::{Limits, OwnDisks};
+use super::waits::{Wait, WaitJudge};
 use crate::findings::Finding;
-use explain::settings::{BOOT_DISK_RETRY, NO_PATH_RETRY};
+use explain::settings::BOOT_DISK_RETRY;
 use lease_core::printable::shown;
-use tune::evidence::USUAL_IO_TIMEOUT;
-use tune::formulas::{Setting, queue};
-
-/// A year in seconds.
-const YEAR: f64 = 365.0 * 86_400.0;
 
 /// A kind of array: patterns for its vendor and its product.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -26,6 +23,11 @@ impl ArrayKind<'_> {
     /// Whether the patterns of `self` also match the arrays of `other`. Tests only one example name of `other`.
     fn covers(self, other: ArrayKind<'_>) -> bool {
         self == other || matches(self.0, &example(other.0)) && matches(self.1, &example(other.1))
+    }
+
+    /// Returns the value for this kind in one of multipath's built-in tables.
+    fn look_up<T: Copy>(self, table: &[(&str, &str, T)]) -> Option<T> {
+        table.iter().rev().find(|(vendor, product, _)| ArrayKind(vendor, product).covers(self)).map(|row| row.2)
     }
 }
 
@@ -41,21 +43,34 @@ impl Device {
             self.kind() == Some(ArrayKind(vendor, product))
                 && self.values.retry.as_ref().map(|located| located.value) == Some(*retry)
         };
-        ARRAYS.iter().any(same)
+        ARRAYS.iter().any(same) && !self.changes_fast_fail()
+    }
+
+    /// Whether this section has a `fast_io_fail_tmo` that is not the one of multipath's built-in table.
+    fn changes_fast_fail(&self) -> bool {
+        let Some(located) = &self.values.fast_fail else { return false };
+        self.kind().and_then(|kind| kind.look_up(&FAST_FAILS)).map(FastFail::After) != Some(located.value)
     }
 }
 
 /// Returns the devices that a person has configured. `multipath -t > /etc/multipath.conf` writes the whole built-in
 /// table, including its arrays without a `no_path_retry`. Such sections say nothing about the host. So if at least half
-/// of the table is there, leaves out its rows and all sections without `no_path_retry`.
+/// of the table is there, leaves out its rows and all sections that change no timeout.
 fn configured_devices(multipath: &Multipath) -> Vec<&Device> {
     let (table, other) = multipath.devices.iter().partition::<Vec<_>, _>(|device| device.is_of_table());
     let has_copy_of_table = 2 * table.len() >= ARRAYS.len();
     if has_copy_of_table {
-        other.into_iter().filter(|device| device.values.retry.is_some()).collect()
+        other.into_iter().filter(|device| device.values.retry.is_some() || device.changes_fast_fail()).collect()
     } else {
         multipath.devices.iter().collect()
     }
+}
+
+/// Drops the sections of a `listing` of all arrays that no person has changed, and that none of the `files` names.
+pub(super) fn keep_configured(listing: &mut Multipath, files: &[Multipath]) {
+    let named = files.iter().flat_map(configured_devices).filter_map(Device::kind).collect::<Vec<_>>();
+    let is_named = |kind: ArrayKind<'_>| named.iter().any(|other| kind.covers(*other));
+    listing.devices.retain(|device| device.changes_fast_fail() || device.kind().is_some_and(is_named));
 }
 
 /// Returns the `no_path_retry` of the first section that sets it. `queue_if_no_path` counts only if no section sets
@@ -68,134 +83,125 @@ fn effective_retry<'a>(sections: impl Iterator<Item = &'a Values> + Clone) -> Op
     })
 }
 
-/// Compares how long multipath queues I/O with the time that the leases of a host allow.
+/// Returns the values that count. The first of the `sections` counts most.
+fn effective_wait(sections: &[&Values]) -> Wait {
+    Wait {
+        retry: effective_retry(sections.iter().copied()),
+        fast_fail: sections.iter().find_map(|values| values.fast_fail.clone()),
+    }
+}
+
+/// Finds the values that count for each array and map of a host, and has them judged.
 struct QueueChecker<'a> {
     multipath: &'a Multipath,
     /// The `device` sections that a person has configured.
     devices: Vec<&'a Device>,
     own_disks: &'a OwnDisks,
-    /// The host's io_timeout and watchdog timeout.
-    setting: Setting,
-    /// The time in seconds between two checks of a failed path.
-    interval: f64,
+    judge: WaitJudge<'a>,
     /// The findings so far.
     found: Vec<Finding>,
 }
 
 impl QueueChecker<'_> {
-    /// Returns for how many seconds I/O is queued when all paths are down.
-    fn queued_seconds(&self, retry: Retry) -> f64 {
-        match retry {
-            Retry::Fail => 0.0,
-            // `queue(0)` is the time until multipath notices the failure. It is the same for any number of checks.
-            Retry::Times(times) => f64::from(times) * self.interval + queue(0),
-            Retry::Queue => f64::INFINITY,
+    /// Returns the wait of an array for which neither a `device` nor the built-in table has a value.
+    fn common_wait(&self) -> Wait {
+        effective_wait(&[&self.multipath.overrides, &self.multipath.defaults])
+    }
+
+    /// Returns what multipath's built-in table has for a kind of array, as if it were written at `place`. A listing of
+    /// the host's own arrays already has these values.
+    fn built_in(&self, kind: ArrayKind<'_>, place: &str) -> Values {
+        if self.multipath.listing == Listing::OwnArrays {
+            return Values::default();
         }
+        let retry = kind.look_up(&ARRAYS).map(|value| Located { value, place: place.to_owned() });
+        let fast_fail = kind.look_up(&FAST_FAILS).map(FastFail::After);
+        Values { retry, feature: None, fast_fail: fast_fail.map(|value| Located { value, place: place.to_owned() }) }
     }
 
-    /// Returns whether I/O is queued for so long that the watchdog may reset the host before a waiting client can die.
-    fn is_too_long(&self, retry: Retry) -> bool {
-        self.queued_seconds(retry) > self.setting.longest_queue()
-    }
-
-    /// Returns the largest number of checks for which `queued_seconds` stays within the limit.
-    fn most_retries(&self) -> u32 {
-        ((self.setting.longest_queue() - queue(0)) / self.interval).max(0.0) as u32
-    }
-
-    /// Advises the value that fits all arrays.
-    fn with_advice(&self, finding: Finding) -> Finding {
-        let rest = format!(
-            ", which counts for all arrays, and run `multipathd reconfigure`. With polling_interval {}, at most {} is \
-             safe. But first, {}",
-            self.interval,
-            self.most_retries(),
-            BOOT_DISK_RETRY.to("queue").instruction
-        );
-        finding.advise_edits(&[NO_PATH_RETRY.to(self.setting.fitting_retries(self.interval))], &rest)
-    }
-
-    /// Adds a finding if I/O to this storage fails in an outage that the leases survive. That is a choice with the
-    /// usual io_timeout, but it defeats the purpose of a raised one.
-    fn check_early_failure(&mut self, which: &str, located: &Located<Retry>) {
-        let times = if let Retry::Times(times) = located.value { times } else { 0 };
-        if !self.setting.gives_up_early(times, self.interval) {
-            return;
+    /// Returns the wait of a kind of array. A value of the built-in table gets the `place`.
+    fn wait_of(&self, kind: ArrayKind<'_>, place: &str) -> Wait {
+        let built_in = self.built_in(kind, place);
+        let mut sections = vec![&self.multipath.overrides];
+        // Several sections may apply to this kind. The last one counts most, so it comes first.
+        for device in self.devices.iter().rev() {
+            if device.kind().is_some_and(|other| other.covers(kind)) {
+                sections.push(&device.values);
+            }
         }
-        let what = format!(
-            "{which}: when all paths are down, I/O can fail after {:.0} s, although the leases survive {:.0} s \
-             (io_timeout {}). VMs then pause, and volumes get I/O errors",
-            f64::from(times) * self.interval,
-            self.setting.survives(),
-            self.setting.io_timeout
-        );
-        let finding = if self.setting.io_timeout > USUAL_IO_TIMEOUT {
-            Finding::wrong("queue-too-short", located.place.clone(), what)
-        } else {
-            Finding::note("queue-too-short", located.place.clone(), what)
-        };
-        self.found.push(self.with_advice(finding));
+        sections.extend([&built_in, &self.multipath.defaults]);
+        effective_wait(&sections)
     }
 
-    /// Adds a finding if a client that waits for this storage cannot be killed in time. `which` names the storage in
-    /// the finding.
-    fn check_retry(&mut self, which: &str, located: &Located<Retry>) {
-        if !self.is_too_long(located.value) {
-            return self.check_early_failure(which, located);
+    /// Returns the finding about a wait, with its advice. Also notes what was assumed about a wait that fits.
+    fn judged(&mut self, which: &str, wait: &Wait) -> Option<Finding> {
+        let waits = self.judge.on_each_transport(wait);
+        let finding = self.judge.check(which, &waits);
+        if finding.is_none() {
+            self.found.extend(waits.iter().filter_map(|wait| self.judge.check_assumption(wait)));
         }
-        let seconds = self.queued_seconds(located.value);
-        // A year or more is as bad as for ever. `resets` is the probability that a long outage resets the host.
-        let (queued, resets) = if seconds < YEAR {
-            (format!("{seconds:.0} s"), self.setting.resets(seconds))
-        } else {
-            ("ever".to_owned(), 1.0)
-        };
-        let percent = (resets * 100.0) as u32;
-        let makes = match percent {
-            0 => "can in rare cases make".to_owned(),
-            100 => "makes".to_owned(),
-            percent => format!("makes, {percent} times in 100,"),
-        };
-        let what = format!(
-            "{which}: when all paths are down, I/O is queued for {queued}, and an outage of more than {:.0} s \
-             {makes} the watchdog reset the host (io_timeout {})",
-            self.setting.longest_queue(),
-            self.setting.io_timeout
-        );
-        // A chance below 1 % is only worth a note.
-        let finding = match percent {
-            0 => Finding::note("queue-too-long", located.place.clone(), what),
-            _ => Finding::wrong("queue-too-long", located.place.clone(), what),
-        };
-        self.found.push(self.with_advice(finding));
+        finding.map(|finding| self.judge.with_advice(finding))
     }
 
-    /// Checks the queueing time of each kind of array in `devices`, once for each kind.
+    /// Checks the arrays that take both values from `overrides` and `defaults`.
+    fn check_common_wait(&mut self) {
+        let overrides = &self.multipath.overrides;
+        let wait = self.common_wait();
+        let has_exception = self.devices.iter().any(|device| device.values.fast_fail.is_some());
+        let may_differ = overrides.fast_fail.is_none() && wait.retries().is_some();
+        let depends_on_array = may_differ && (has_exception || self.judge.blames_fast_fail(&wait));
+        let which = match (overrides.retry.is_some(), depends_on_array) {
+            (true, false) => "all arrays",
+            (true, true) => "each array without a fast_io_fail_tmo of its own",
+            (false, false) => "each array without a no_path_retry of its own",
+            (false, true) => "each array without a no_path_retry or fast_io_fail_tmo of its own",
+        };
+        let finding = self.judged(which, &wait);
+        self.found.extend(finding);
+    }
+
+    /// Whether the check of the common wait says all that there is to say about an array with this one.
+    fn is_covered_by_common(&self, wait: &Wait) -> bool {
+        let common = self.common_wait();
+        if wait.retry != common.retry {
+            return false;
+        }
+        let is_as_long = wait.retries().is_none() || wait.fast_fail_seconds() == common.fast_fail_seconds();
+        is_as_long || (self.judge.is_too_short(wait) && self.judge.is_too_short(&common))
+    }
+
+    /// Checks the wait of each kind of array in `devices`, once for each kind.
     fn check_arrays(&mut self) {
-        let multipath = self.multipath;
         let mut checked = Vec::new();
         for device in self.devices.clone() {
             let Some(kind) = device.kind().filter(|kind| !checked.contains(kind)) else { continue };
             checked.push(kind);
-            // Several sections may apply to this kind. The last one counts most, so it comes first.
-            let applies = |other: &&&Device| other.kind().is_some_and(|other| other.covers(kind));
-            let sections = self.devices.iter().rev().filter(applies).map(|device| &device.values).collect::<Vec<_>>();
-            let which = format!("array {} {}", shown(kind.0), shown(kind.1));
-            let sets_retry = sections.iter().any(|values| values.retry.is_some());
-            let built_in = ARRAYS.iter().rev().find(|(vendor, product, _)| ArrayKind(vendor, product).covers(kind));
-            // Unless one of them sets `no_path_retry`, multipath's built-in table decides.
-            match built_in.filter(|_| !sets_retry && multipath.listing == Listing::Configured) {
-                Some((_, _, retry)) => {
-                    let located = Located { value: *retry, place: device.place.clone() };
-                    self.check_retry(&format!("{which} (by multipath's own table)"), &located);
-                }
-                None => {
-                    if let Some(located) = own_retry_setting(&sections, &[&multipath.overrides], &[&multipath.defaults])
-                    {
-                        self.check_retry(&which, &located);
-                    }
-                }
+            let wait = self.wait_of(kind, &device.place);
+            if self.is_covered_by_common(&wait) {
+                continue;
             }
+            let which = format!("array {} {}", shown(kind.0), shown(kind.1));
+            let Some(mut finding) = self.judged(&which, &wait) else { continue };
+            // Only a value of the built-in table has the place of the section itself.
+            if finding.place == device.place {
+                finding.what.insert_str(which.len(), " (by multipath's own table)");
+            }
+            self.found.push(finding);
+        }
+    }
+
+    /// Checks the values of a `device` with `all_devs yes`.
+    fn check_all_devices(&mut self) {
+        let Multipath { overrides, all_devices, defaults, .. } = self.multipath;
+        let wait = effective_wait(&[overrides, all_devices, defaults]);
+        if !self.is_covered_by_common(&wait) {
+            let finding = self.judged("each array that multipath knows by itself", &wait);
+            self.found.extend(finding);
+        }
+        if let (None, Some(located)) = (&overrides.retry, &all_devices.retry) {
+            let what = "all_devs counts only with Red Hat Enterprise Linux 7; later versions ignore this section";
+            let advice = "set no_path_retry in \"overrides\", too";
+            self.found.push(Finding::note("setting-ignored", located.place.clone(), what).advise(advice));
         }
     }
 
@@ -218,26 +224,29 @@ impl QueueChecker<'_> {
                 .map(|name| shown(name).to_string())
                 .collect::<Vec<_>>();
             let is_own_disk = sections.iter().any(|map| self.own_disks.has(map));
-            let located = own_retry_setting(&own, &[], &[&multipath.overrides, &multipath.defaults]);
+            let located = own_retry_setting(&own, &[&multipath.overrides, &multipath.defaults]);
             if let Some(located) = located.filter(|_| !is_own_disk) {
                 self.check_map(&format!("map {}", names.join(" ")), &located);
             }
         }
     }
 
-    /// Checks a map that has a value of its own, which `overrides` cannot change.
-    fn check_map(&mut self, which: &str, located: &Located<Retry>) {
-        let known = self.found.len();
-        self.check_retry(which, located);
-        let advice = format!(
-            "set `{}` in this section: \"overrides\" does not change it. But if the host \
-             boots from this disk, and no VM or lease is on it, keep \"queue\". More: `leaselab explain {}`",
-            NO_PATH_RETRY.line(self.setting.fitting_retries(self.interval)),
-            BOOT_DISK_RETRY.name
-        );
-        if let Some(finding) = self.found.get_mut(known) {
-            (finding.advice, finding.edits) = (Some(advice), Vec::new());
+    /// Checks a map that has a `retry` of its own. Nothing shows its array, so it may be on any configured one.
+    fn check_map(&mut self, which: &str, retry: &Located<Retry>) {
+        let mut of_arrays = vec![self.common_wait()];
+        for device in &self.devices {
+            of_arrays.extend(device.kind().map(|kind| self.wait_of(kind, &device.place)));
         }
+        let mut waits = Vec::new();
+        for Wait { fast_fail, .. } in of_arrays {
+            waits.extend(self.judge.on_each_transport(&Wait { retry: Some(retry.clone()), fast_fail }));
+        }
+        let Some(mut finding) = self.judge.check(which, &waits) else { return };
+        let may_fit = waits.iter().any(|wait| !self.judge.is_too_long(wait));
+        if may_fit && finding.place != retry.place {
+            finding.what.insert_str(which.len(), ", if this line applies to its paths");
+        }
+        self.found.push(self.judge.with_advice_for_map(finding, retry));
     }
 
     /// Reports the disks that vdsm leaves to the host, and whose I/O fails in an outage.
@@ -262,39 +271,73 @@ impl QueueChecker<'_> {
         }
     }
 
-    /// Reports arrays in multipath's built-in table that are queued for too long, unless a section changes them. The
-    /// configuration does not show whether the host has such an array.
-    fn check_built_in_arrays(&mut self) {
+    /// Describes the arrays whose built-in `no_path_retry` is too long, unless a section changes it. `None`: none of
+    /// them queues for ever.
+    fn built_in_retries(&self) -> Option<String> {
+        if self.multipath.overrides.retry.is_some() || self.multipath.listing != Listing::Configured {
+            return None;
+        }
         let changed = self.devices.iter().filter(|device| device.values.retry.is_some());
         let changed = changed.filter_map(|device| device.kind()).collect::<Vec<_>>();
-        let unchanged = |array: ArrayKind<'_>| !changed.iter().any(|kind| kind.covers(array));
-        let at_risk = ARRAYS
-            .iter()
-            .filter(|(vendor, product, retry)| self.is_too_long(*retry) && unchanged(ArrayKind(vendor, product)));
-        let (for_ever, long) = at_risk.partition::<Vec<_>, _>(|(_, _, retry)| *retry == Retry::Queue);
-        // Name one that queues for ever as an example. If there is none, report nothing.
+        let mut at_risk = Vec::new();
+        for (vendor, product, value) in ARRAYS {
+            let kind = ArrayKind(vendor, product);
+            let has_fast_fail = FAST_FAILS.iter().any(|(vendor, product, _)| ArrayKind(vendor, product) == kind);
+            let mut wait = if has_fast_fail { self.wait_of(kind, "") } else { self.common_wait() };
+            wait.retry = Some(Located { value, place: String::new() });
+            if self.judge.is_too_long(&wait) && !changed.iter().any(|other| other.covers(kind)) {
+                at_risk.push((vendor, product, value));
+            }
+        }
+        let (for_ever, long) = at_risk.iter().partition::<Vec<_>, _>(|(_, _, retry)| *retry == Retry::Queue);
         let well_known = for_ever.iter().find(|(vendor, _, _)| *vendor == "NETAPP");
-        let Some((vendor, product, _)) = well_known.or(for_ever.first()) else { return };
-        let what = format!(
-            "multipath has settings of its own for many arrays, which \"defaults\" do not change: {} kinds queue \
-             for ever, such as {} {}, and {} for too long",
+        let (vendor, product, _) = well_known.or(for_ever.first())?;
+        Some(format!(
+            "{} kinds queue for ever, such as {} {}, and {} for too long",
             for_ever.len(),
             example(vendor),
             example(product),
             long.len()
-        );
-        let finding = self.with_advice(Finding::note("built-in-arrays", &self.multipath.place, what));
+        ))
+    }
+
+    /// Describes the arrays that no section names, and whose built-in `fast_io_fail_tmo` makes their wait too long.
+    /// `None`: there are none.
+    fn built_in_fast_fails(&self) -> Option<String> {
+        let place = &self.multipath.place;
+        let mut at_risk = Vec::new();
+        for (vendor, product, seconds) in FAST_FAILS {
+            let kind = ArrayKind(vendor, product);
+            let is_named = self.devices.iter().filter_map(|device| device.kind()).any(|other| kind.covers(other));
+            let wait = self.wait_of(kind, place);
+            let is_built_in = wait.fast_fail.as_ref().is_some_and(|located| located.place == *place);
+            if !is_named && is_built_in && self.judge.blames_fast_fail(&wait) {
+                at_risk.push(format!("{vendor} {product} ({seconds} s)"));
+            }
+        }
+        if at_risk.is_empty() {
+            return None;
+        }
+        Some(format!("their fast_io_fail_tmo makes I/O wait too long on {}", at_risk.join(", ")))
+    }
+
+    /// Reports arrays in multipath's built-in table whose I/O waits too long. The configuration does not show whether
+    /// the host has such an array.
+    fn check_built_in_arrays(&mut self) {
+        let Some(risk) = self.built_in_retries().or_else(|| self.built_in_fast_fails()) else { return };
+        let what =
+            format!("multipath has settings of its own for many arrays, which \"defaults\" do not change: {risk}");
+        let finding = self.judge.with_advice(Finding::note("built-in-arrays", &self.multipath.place, what));
         let advice = finding.advice.as_deref().unwrap_or_default();
         let advice = format!("\"multipath -t\" prints them. If the host may have one, {advice}");
         self.found.push(finding.advise(advice));
     }
 }
 
-/// Returns the `no_path_retry` that counts for an array or map, if it comes from one of the sections in `own`. Sections
-/// in `before` override `own`, and `own` overrides `after`. `None`: the value comes from another section, or no section
-/// sets it.
-fn own_retry_setting(own: &[&Values], before: &[&Values], after: &[&Values]) -> Option<Located<Retry>> {
-    let located = effective_retry([before, own, after].concat().into_iter())?;
+/// Returns the `no_path_retry` that counts for a map, if it comes from one of the sections in `own`, which override
+/// those in `after`. `None`: the value comes from another section, or no section sets it.
+fn own_retry_setting(own: &[&Values], after: &[&Values]) -> Option<Located<Retry>> {
+    let located = effective_retry([own, after].concat().into_iter())?;
     let is_its_source = |values: &&&Values| {
         values.retry.as_ref().is_some_and(|own| own.place == located.place)
             || values.feature.as_ref().is_some_and(|own| own.place == located.place)
@@ -304,31 +347,16 @@ fn own_retry_setting(own: &[&Values], before: &[&Values], after: &[&Values]) -> 
 
 /// Returns a finding for each array whose I/O is queued for longer than a client may take to die. Also reports
 /// settings that multipath ignores, and a line with which multipathd does not start.
-pub(super) fn check_queueing(multipath: &Multipath, setting: Setting, own_disks: &OwnDisks) -> Vec<Finding> {
-    let (devices, interval) = (configured_devices(multipath), multipath.interval());
-    let mut checker = QueueChecker { multipath, devices, own_disks, setting, interval, found: Vec::new() };
+pub(super) fn check_queueing(multipath: &Multipath, limits: Limits, own_disks: &OwnDisks) -> Vec<Finding> {
+    let judge = WaitJudge { multipath, setting: limits.shortest, is_for_lvm: limits.is_for_lvm };
+    let devices = configured_devices(multipath);
+    let mut checker = QueueChecker { multipath, devices, own_disks, judge, found: Vec::new() };
     checker.check_maps();
     checker.check_own_disks();
-    let everywhere = effective_retry([&multipath.overrides, &multipath.defaults].into_iter());
-    match (&multipath.overrides.retry, everywhere) {
-        // `no_path_retry` in `overrides` replaces the value of each array, so those need no check.
-        (Some(located), _) => checker.check_retry("all arrays", located),
-        (None, located) => {
-            checker.check_arrays();
-            if multipath.listing == Listing::Configured {
-                checker.check_built_in_arrays();
-            }
-            if let Some(located) = located {
-                checker.check_retry("each array without a no_path_retry of its own", &located);
-            }
-            if let Some(located) = &multipath.all_devices {
-                checker.check_retry("each array that multipath knows by itself", located);
-                let what = "all_devs counts only with Red Hat Enterprise Linux 7; later versions ignore this section";
-                let advice = "set no_path_retry in \"overrides\", too";
-                checker.found.push(Finding::note("setting-ignored", located.place.clone(), what).advise(advice));
-            }
-        }
-    }
+    checker.check_common_wait();
+    checker.check_arrays();
+    checker.check_all_devices();
+    checker.check_built_in_arrays();
     let mut found = checker.found;
     if let Some((place, setting)) = &multipath.refused {
         let what = format!(
@@ -361,12 +389,12 @@ mod tests {
         let device = |(vendor, product, retry): &(&str, &str, Retry)| Device {
             vendor: Some((*vendor).to_owned()),
             product: Some((*product).to_owned()),
-            values: Values { retry: Some(Located { value: *retry, place: "x:1".to_owned() }), feature: None },
+            values: Values { retry: Some(Located { value: *retry, place: "x:1".to_owned() }), ..Values::default() },
             ..Device::default()
         };
         let kinds = |devices: &[(&str, &str, Retry)]| {
             let multipath = Multipath { devices: devices.iter().map(device).collect(), ..Multipath::default() };
-            check_queueing(&multipath, Setting::new(10.0), &OwnDisks::default())
+            check_queueing(&multipath, Limits::of(&[10], 60, false).unwrap(), &OwnDisks::default())
                 .iter()
                 .map(|found| found.kind)
                 .collect::<Vec<_>>()

@@ -3,6 +3,7 @@
 //! A status shows the io_timeouts, and a [`Report`] the settings of multipath or the mounts.
 
 use super::Configuration;
+use super::arrays;
 use super::multipath::Listing;
 use super::nfs::Mounter;
 use super::report::{Content, Report};
@@ -103,7 +104,11 @@ impl<'a> Host<'a> {
         let running = self.statuses.iter().find_map(|status| watchdog(&status.daemon));
         let watchdog = running.or_else(|| self.configuration?.peer.watchdog).unwrap_or(60);
         let in_effect = self.lockspaces().map(|(_, seconds)| seconds).collect::<Vec<_>>();
-        Limits::of(&in_effect, watchdog).or_else(|| Limits::of(&self.configuration?.io_timeouts, watchdog))
+        if in_effect.is_empty() {
+            let configuration = self.configuration?;
+            return Limits::of(&configuration.io_timeouts, watchdog, configuration.has_only_lvm);
+        }
+        Limits::of(&in_effect, watchdog, self.lockspaces().all(|(name, _)| names::group(name).is_some()))
     }
 
     /// Returns the settings of the storage that are in effect, as far as they are known.
@@ -114,6 +119,10 @@ impl<'a> Host<'a> {
                 Content::Mounts(mounts) => storage.mounts.extend(mounts.iter().cloned()),
                 Content::Multipath(multipath) => storage.multipaths.push((**multipath).clone()),
             }
+        }
+        let configured = self.configuration.map_or(&[][..], |configuration| &configuration.storage.multipaths);
+        for multipath in storage.multipaths.iter_mut().filter(|multipath| multipath.listing == Listing::AllArrays) {
+            arrays::keep_configured(multipath, configured);
         }
         if let Some(configuration) = self.configuration {
             if storage.mounts.is_empty() {

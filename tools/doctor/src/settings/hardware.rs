@@ -2,6 +2,11 @@
 
 use super::multipath::Retry;
 
+/// Patterns for vendor and product, and their `fast_io_fail_tmo`, which versions 0.9.4 and 0.14.3 agree on. It has the
+/// same precedence as the values of [`ARRAYS`].
+pub(super) const FAST_FAILS: [(&str, &str, u32); 4] =
+    [("3PARdata", "VV", 10), ("PURE", "FlashArray", 10), ("DellEMC", "PowerStore", 15), ("NFINIDAT", "InfiniBox", 15)];
+
 /// Patterns for vendor and product, and the `no_path_retry` that `multipath -t` of version 0.14.3 prints for them
 /// without any configuration. The section "defaults" does not change these values. The section "overrides" does, and so
 /// does a `device` that sets the value.

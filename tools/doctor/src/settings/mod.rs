@@ -20,6 +20,7 @@ mod sanlock;
 mod storage;
 mod systemd;
 mod vdsm;
+mod waits;
 
 use crate::findings::{Finding, Weight};
 use crate::peers::{Peer, Scope};
@@ -64,7 +65,10 @@ pub struct Configuration {
     /// The io_timeouts with which the host will join lockspaces, in seconds.
     #[serde(skip)]
     io_timeouts: Vec<u64>,
-    /// Those of them that a line states.
+    /// Whether only lvmlockd joins lockspaces.
+    #[serde(skip)]
+    has_only_lvm: bool,
+    /// The io_timeouts that a line states.
     #[serde(skip)]
     stated: Vec<Stated>,
     /// What the files say about multipath and the mounts.
@@ -235,6 +239,7 @@ impl Configuration {
     fn add_programs(&mut self, programs: Programs) {
         let (of_groups, of_others) = programs.io_timeouts();
         self.io_timeouts = [of_groups, of_others].into_iter().flatten().collect();
+        self.has_only_lvm = of_others.is_none();
         self.stated = programs.stated();
         let Programs { vdsm, sanlock, libvirt, lvm } = programs;
         if let Some(vdsm) = vdsm {

@@ -21,6 +21,17 @@ pub(super) enum Retry {
     Queue,
 }
 
+/// How long a lost path holds I/O back before it fails, and multipath begins to count its retries.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum FastFail {
+    /// This many seconds.
+    After(u32),
+    /// Fibre Channel fails the path at once. multipath cannot give this value to iSCSI.
+    Zero,
+    /// The transport keeps its own timeout.
+    Off,
+}
+
 /// A value, and the `file:line` that sets it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Located<T> {
@@ -35,6 +46,16 @@ pub(super) struct Values {
     pub(super) retry: Option<Located<Retry>>,
     /// Whether `features` contains `queue_if_no_path`. This counts only if no section sets `no_path_retry`.
     pub(super) feature: Option<Located<bool>>,
+    /// `fast_io_fail_tmo`.
+    pub(super) fast_fail: Option<Located<FastFail>>,
+}
+
+/// A `protocol` section in `overrides`: it applies to all paths of one transport.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(super) struct Protocol {
+    /// Its `type`, such as `scsi:iscsi`.
+    transport: Option<String>,
+    values: Values,
 }
 
 /// A `device` section in `devices`: it applies to all arrays whose names match.
@@ -78,7 +99,8 @@ pub(super) enum Listing {
     Configured,
     /// Those that the host has, with the values that count.
     OwnArrays,
-    /// All that multipath knows. That says nothing about the host, so the sections are left out.
+    /// All that multipath knows. That says nothing about the host, so the sections are left out. But if
+    /// `overrides` has `no_path_retry`, those with a `fast_io_fail_tmo` stay.
     AllArrays,
 }
 
@@ -89,12 +111,13 @@ pub(super) struct Multipath {
     pub(super) place: String,
     pub(super) defaults: Values,
     pub(super) overrides: Values,
+    pub(super) protocols: Vec<Protocol>,
     pub(super) devices: Vec<Device>,
     pub(super) listing: Listing,
     pub(super) maps: Vec<Map>,
-    /// The `no_path_retry` of a `device` with `all_devs yes`. Only multipath of Red Hat Enterprise Linux 7 supports it,
-    /// and applies it to all arrays in its built-in table.
-    pub(super) all_devices: Option<Located<Retry>>,
+    /// The settings of a `device` with `all_devs yes`. Only multipath of Red Hat Enterprise Linux 7 supports it,
+    /// and applies them to all arrays in its built-in table.
+    pub(super) all_devices: Values,
     /// The seconds between two checks of a path, if a file sets them.
     pub(super) polling_interval: Option<u32>,
     /// The upper limit of that interval, if a file sets it.
@@ -121,8 +144,8 @@ enum Section {
     Map,
     /// `blacklist` or `blacklist_exceptions`, or a `device` in them.
     Blacklist,
-    /// A section without relevant settings: `protocol`.
-    Other,
+    /// A section `protocol` inside `overrides`.
+    Protocol,
 }
 
 /// Returns the section that begins with this name inside `outer` (`None`: at the top level). Returns `None` if no such
@@ -136,13 +159,14 @@ fn section(outer: Option<Section>, name: &str) -> Option<Section> {
         (None, "blacklist" | "blacklist_exceptions") | (Some(Section::Blacklist), "device") => Section::Blacklist,
         (Some(Section::Devices), "device") => Section::Device,
         (Some(Section::Maps), "multipath") => Section::Map,
-        (Some(Section::Overrides), "protocol") => Section::Other,
+        (Some(Section::Overrides), "protocol") => Section::Protocol,
         _ => return None,
     })
 }
 
 /// The settings that determine how long I/O is queued.
-const OF_INTEREST: [&str; 4] = ["no_path_retry", "features", "polling_interval", "max_polling_interval"];
+const OF_INTEREST: [&str; 5] =
+    ["no_path_retry", "features", "fast_io_fail_tmo", "polling_interval", "max_polling_interval"];
 
 /// Reads a quoted text from after its opening quote up to its closing quote. Returns the text and what follows it. A
 /// doubled quote stands for a quote in the text.
@@ -210,6 +234,15 @@ fn parse_retry(value: &str) -> Option<Retry> {
     })
 }
 
+/// Parses a value of `fast_io_fail_tmo`: `off` or a number. `None`: it is neither.
+fn parse_fast_fail(value: &str) -> Option<FastFail> {
+    Some(match value {
+        "off" => FastFail::Off,
+        "0" => FastFail::Zero,
+        _ => FastFail::After(parse_number(value)?.clamp(1, i64::from(i32::MAX)) as u32),
+    })
+}
+
 /// Whether these `features` queue I/O. The first word is the number of the following words. If that number is wrong,
 /// multipath ignores the list, and the result is `None`.
 fn queues(features: &str) -> Option<bool> {
@@ -230,6 +263,12 @@ impl Multipath {
             (None, None) => 5,
         };
         f64::from(interval.max(1))
+    }
+
+    /// Returns the `fast_io_fail_tmo` that a `protocol` section gives a transport, such as `scsi:iscsi`.
+    pub(super) fn fast_fail_of(&self, transport: &str) -> Option<&Located<FastFail>> {
+        let sections = self.protocols.iter().filter(|protocol| protocol.transport.as_deref() == Some(transport));
+        sections.rev().find_map(|protocol| protocol.values.fast_fail.as_ref())
     }
 
     /// Adds the settings of one file. Call this for the main file first (`is_main`), then for each drop-in file. Later
@@ -265,6 +304,7 @@ impl Multipath {
                 match section {
                     Section::Device => self.devices.push(Device { place: place.clone(), ..Device::default() }),
                     Section::Map => self.maps.push(Map::default()),
+                    Section::Protocol => self.protocols.push(Protocol::default()),
                     _ => {}
                 }
                 self.note_ignored(
@@ -328,13 +368,21 @@ impl Multipath {
             Section::Overrides => Some(&mut self.overrides),
             Section::Device => self.devices.last_mut().map(|device| &mut device.values),
             Section::Map => self.maps.last_mut().map(|map| &mut map.values),
-            Section::Devices | Section::Maps | Section::Blacklist | Section::Other => None,
+            Section::Protocol => self.protocols.last_mut().map(|protocol| &mut protocol.values),
+            Section::Devices | Section::Maps | Section::Blacklist => None,
         };
         let Some(values) = values else { return Err("it has no effect in this section") };
         let place = place.to_owned();
         let seconds = parse_number(value).and_then(|seconds| u32::try_from(seconds).ok());
         let no_seconds = "expected a number of seconds";
         match (section, name) {
+            (Section::Protocol, "no_path_retry" | "features") | (Section::Map, "fast_io_fail_tmo") => {
+                return Err("it has no effect in this section");
+            }
+            (_, "fast_io_fail_tmo") => {
+                let value = parse_fast_fail(value).ok_or("expected off or a number of seconds")?;
+                values.fast_fail = Some(Located { value, place });
+            }
             (_, "no_path_retry") => {
                 let value = parse_retry(value).ok_or("expected fail, queue or a number")?;
                 values.retry = Some(Located { value, place });
@@ -362,6 +410,9 @@ impl Multipath {
                     _ => {}
                 }
             }
+            (Section::Protocol, "type") => {
+                self.protocols.last_mut().ok_or("it is in no protocol")?.transport = Some(value.to_owned());
+            }
             (Section::Map, "wwid") => self.maps.last_mut().ok_or("it is in no map")?.wwid = Some(value.to_owned()),
             (Section::Map, "alias") => self.maps.last_mut().ok_or("it is in no map")?.alias = Some(value.to_owned()),
             _ => {}
@@ -370,18 +421,20 @@ impl Multipath {
     }
 
     /// Ends a `device` or a `multipath` section. If it does not name its arrays or its map, drops it, and notes its
-    /// `no_path_retry` as ignored. But a `device` with `all_devs yes` needs no names: its value is kept in
-    /// `all_devices`.
+    /// timeouts as ignored. But a `device` with `all_devs yes` needs no names: its values are kept in `all_devices`.
     fn end_section(&mut self) {
         let mut note_dropped = |values: Values, missing: &str| {
-            if let Some(Located { place, .. }) = values.retry {
+            let retry = values.retry.map(|located| ("no_path_retry", located.place));
+            let fast_fail = values.fast_fail.map(|located| ("fast_io_fail_tmo", located.place));
+            for (setting, place) in [retry, fast_fail].into_iter().flatten() {
                 let why = format!("its section is ignored, because it has no {missing}");
-                self.ignored.push(Ignored { place, setting: "no_path_retry".to_owned(), why });
+                self.ignored.push(Ignored { place, setting: setting.to_owned(), why });
             }
         };
         if let Some(device) = self.devices.pop_if(|device| device.vendor.is_none() || device.product.is_none()) {
             if device.is_for_all {
-                self.all_devices = device.values.retry.or(self.all_devices.take());
+                self.all_devices.retry = device.values.retry.or(self.all_devices.retry.take());
+                self.all_devices.fast_fail = device.values.fast_fail.or(self.all_devices.fast_fail.take());
             } else {
                 note_dropped(device.values, "vendor or no product");
             }

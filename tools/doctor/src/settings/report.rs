@@ -81,7 +81,8 @@ fn multipath(file: &File) -> Option<Box<Multipath>> {
     multipath.read(file, false);
     multipath.listing = Listing::OwnArrays;
     if multipath.devices.len() > OWN_ARRAYS_MAX {
-        multipath.devices.clear();
+        let has_common_retry = multipath.overrides.retry.is_some();
+        multipath.devices.retain(|device| has_common_retry && device.values.fast_fail.is_some());
         multipath.listing = Listing::AllArrays;
     }
     Some(multipath)

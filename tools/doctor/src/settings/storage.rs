@@ -17,13 +17,19 @@ const OF_LIBVIRT: &str = "/var/lib/libvirt";
 pub(super) struct Limits {
     pub(super) shortest: Setting,
     pub(super) longest: Setting,
+    /// Whether all lockspaces are known to be those of lvmlockd.
+    pub(super) is_for_lvm: bool,
 }
 
 impl Limits {
     /// Takes times in seconds. `None`: there is no io_timeout.
-    pub(super) fn of(io_timeouts: &[u64], watchdog: u64) -> Option<Limits> {
+    pub(super) fn of(io_timeouts: &[u64], watchdog: u64, is_for_lvm: bool) -> Option<Limits> {
         let setting = |seconds: &u64| Setting { io_timeout: *seconds as f64, watchdog: watchdog as f64 };
-        Some(Limits { shortest: setting(io_timeouts.iter().min()?), longest: setting(io_timeouts.iter().max()?) })
+        Some(Limits {
+            shortest: setting(io_timeouts.iter().min()?),
+            longest: setting(io_timeouts.iter().max()?),
+            is_for_lvm,
+        })
     }
 }
 
@@ -43,7 +49,7 @@ pub(super) struct Storage {
 
 impl Storage {
     pub(super) fn check_queues(&self, limits: Limits, own_disks: &OwnDisks) -> Vec<Finding> {
-        let check = |multipath| arrays::check_queueing(multipath, limits.shortest, own_disks);
+        let check = |multipath| arrays::check_queueing(multipath, limits, own_disks);
         self.multipaths.iter().flat_map(check).collect()
     }
 

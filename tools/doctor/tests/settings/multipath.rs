@@ -102,8 +102,12 @@ fn arrays_that_multipath_knows_by_itself_are_a_note() {
             "{notes}"
         );
     }
-    assert_eq!(notes("overrides {\n no_path_retry 16\n}\n"), "");
-    assert_eq!(notes("devices {\n device {\n  vendor .*\n  product .*\n  no_path_retry 16\n }\n}\n"), "");
+    assert!(!notes("overrides {\n no_path_retry 16\n}\n").contains("NETAPP"));
+    assert_eq!(notes("overrides {\n no_path_retry 16\n fast_io_fail_tmo 5\n}\n"), "");
+    assert_eq!(
+        notes("devices {\n device {\n  vendor .*\n  product .*\n  no_path_retry 16\n  fast_io_fail_tmo 5\n }\n}\n"),
+        ""
+    );
 }
 
 #[test]
@@ -122,17 +126,27 @@ fn queue_if_no_path_means_queue_unless_a_number_is_set() {
 #[test]
 fn retries_are_counted_in_polling_intervals() {
     let retry = |value: &str, more: &str| format!("overrides {{\n no_path_retry {value}\n}}\ndefaults {{\n{more}}}\n");
-    // 20 retries are too long by one or two seconds. That matters in less than 1 of 100 outages.
-    for calm in ["16", "19", "20", "fail", "0", "\"16\"", "-1", "+16 # as told"] {
+    // The limit is 108.5 s, and I/O waits for up to 18 s longer than the retries.
+    multipath(
+        &retry("19", ""),
+        &["queue-too-long multipath.conf:2: all arrays: when all paths are down, I/O is queued for 113 s"],
+    );
+    // These are too long by one or two seconds. That matters in less than 1 of 100 outages.
+    for close in ["91", "92"] {
+        let close = read(&[("multipath.conf", &retry(close, " polling_interval 1\n"))]);
+        assert_eq!(of(&close, Weight::Wrong), [""; 0]);
+        assert!(of(&close, Weight::Note).concat().contains("can in rare cases make the watchdog reset"));
+    }
+    for calm in ["16", "18", "fail", "0", "\"16\"", "-1", "+16 # as told"] {
         multipath(&retry(calm, ""), &[]);
     }
     multipath(
         &retry("64 # was 16", ""),
-        &["queue-too-long multipath.conf:2: all arrays: when all paths are down, I/O is queued for 330 s"],
+        &["queue-too-long multipath.conf:2: all arrays: when all paths are down, I/O is queued for 338 s"],
     );
     multipath(
         &retry("16", " polling_interval 10\n"),
-        &["queue-too-long multipath.conf:2: all arrays: when all paths are down, I/O is queued for 170 s"],
+        &["queue-too-long multipath.conf:2: all arrays: when all paths are down, I/O is queued for 178 s"],
     );
     multipath(&retry("64", " polling_interval 10\n polling_interval 1\n"), &[]);
     multipath(&retry("16", " polling_interval 10\n max_polling_interval 4\n"), &[]);

@@ -100,11 +100,8 @@ pub(super) fn limits(statement: &Statement, trial: &Trial, proof: &Proof) -> Vec
             "With so short a watchdog, I/O must fail after {seconds} s, before the outage ends."
         )));
     }
-    if statement.is_ovirt() && wait.seconds() < advised.lost_after() {
-        limits.push(Limit::new(
-            "No safe wait outlasts the leases. So if a host loses its storage for good, its VMs can pause before sanlock \
-             kills them, and are then down for some minutes longer.",
-        ));
+    if statement.is_ovirt() && !advised.is_outlasted_by(wait.after_renewal()) {
+        limits.push(Limit::new(crate::words::PAUSE_BEFORE_KILL));
     }
     if let Some(seconds) = proof.failover_seconds_max.filter(|seconds| *seconds > advised.next_owner(1.0) + LATE) {
         limits.push(Limit::new(format!(

@@ -75,7 +75,7 @@ pub(super) fn failed(trial: &Trial, Failure { test, failed, runs, what }: &Failu
 
 /// Names the longest outage that some timeouts survive.
 fn shorter_outage(statement: &Statement, setting: &Setting) -> String {
-    let seconds = setting.survives() - statement.reconnect_seconds();
+    let seconds = statement.outage_within(setting.covers());
     if seconds < 1.0 {
         return "Let the hosts reconnect sooner, and state that time with `--reconnect`.".to_owned();
     }

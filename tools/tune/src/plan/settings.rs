@@ -9,9 +9,6 @@ use explain::settings::{self as table, Edit, Setting};
 use scenarios::Product;
 use serde_json::{Value, json};
 
-/// The seconds after which a lost path fails, as the time to notice an outage presumes.
-const PATH_FAILS_AFTER: u32 = 5;
-
 /// The program that reads a setting, and so the step that makes it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Reader {
@@ -104,8 +101,8 @@ fn of_storage(statement: &Statement, wait: Wait, necessary: &[Knob]) -> Vec<Entr
         [Knob::Retries, Knob::Timeo, Knob::Retrans].map(|it| necessary.contains(&it));
     match wait {
         Wait::Multipath(retries) => {
-            let [retries, interval] = edits::of_multipath(retries.count);
-            let others = [interval, table::ISCSI_RECOVERY.to(PATH_FAILS_AFTER), table::BOOT_DISK_RETRY.to("queue")];
+            let [retries, fast_fail, interval] = edits::of_multipath(retries.count);
+            let others = [interval, fast_fail, table::BOOT_DISK_RETRY.to("queue")];
             let others = others.map(|edit| Entry::new(edit, Reader::Multipath, false));
             [Entry::new(retries, Reader::Multipath, needs_retries)].into_iter().chain(others).collect()
         }
