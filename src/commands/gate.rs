@@ -17,7 +17,7 @@ mod work;
 use crate::arguments::sanlock::RealPrograms;
 use crate::arguments::settings::SettingOptions;
 use crate::arguments::{Detail, Jobs, ResultFiles, duration};
-use crate::files::destination::{Content, Destination, is_folder, make_folder};
+use crate::files::destination::{Content, Destination, is_folder, make_folder, spare_inputs};
 use crate::files::results::Outputs;
 use crate::terminal::interrupt;
 use crate::terminal::screen::Screen;
@@ -163,6 +163,7 @@ pub(crate) fn run(arguments: &Arguments, screen: &mut Screen) -> Result<u8, Misu
     }
     let outputs = Outputs::new(&arguments.files, None)?;
     let work = Work::select(arguments, screen.is_quiet)?;
+    spare_inputs()?;
     let report_file = arguments.report_file()?;
 
     interrupt::listen();

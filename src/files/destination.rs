@@ -53,6 +53,12 @@ fn take(path: &Path) -> Result<(), Misuse> {
     }
 }
 
+/// Checks the outputs again, for a command that has found its inputs after it took them.
+pub(crate) fn spare_inputs() -> Result<(), Misuse> {
+    let taken = TAKEN.lock().unwrap_or_else(PoisonError::into_inner);
+    taken.iter().find(|path| in_use::was_read(path)).map_or(Ok(()), |path| Err(in_use::refusal(path)))
+}
+
 fn folder_of(path: &Path) -> &Path {
     path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }

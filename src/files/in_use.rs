@@ -23,12 +23,17 @@ pub(crate) fn may_write(path: &Path) -> Result<(), Misuse> {
         let value = word.to_str().and_then(|word| word.split_once('=')).map(|(_, value)| PathBuf::from(value));
         [Some(PathBuf::from(word)), value]
     });
-    if is_in_use(path, words.flatten()) {
-        Err(Misuse::new(format_args!(
-            "{}: expected a file of its own to write to, found one that this command also reads or writes",
-            path.display()
-        )))
-    } else {
-        Ok(())
-    }
+    if is_in_use(path, words.flatten()) { Err(refusal(path)) } else { Ok(()) }
+}
+
+/// Whether the command has found this file in a folder, or through another file.
+pub(super) fn was_read(path: &Path) -> bool {
+    identity(path).is_some_and(was_found)
+}
+
+pub(super) fn refusal(path: &Path) -> Misuse {
+    Misuse::new(format_args!(
+        "{}: expected a file of its own to write to, found one that this command also reads or writes",
+        path.display()
+    ))
 }

@@ -153,3 +153,16 @@ fn a_storage_that_a_wrong_name_adds_gets_a_warning() {
     let output = leaselab_in(&folder, "gate my.toml --seeds 1");
     assert_has(&crate::support::printed(&output), &["no lease and no VM uses that storage"]);
 }
+
+#[test]
+fn no_output_of_a_gate_replaces_a_file_that_it_has_found() {
+    let folder = with_files("forced", "");
+    let own = read(&folder.join("my.toml"));
+    for option in ["--json", "--junit", "--report"] {
+        for (input, output) in [("my.toml", "cluster.toml"), (".", "cluster.toml"), (".", "my.toml")] {
+            let refused = leaselab_in(&folder, &format!("gate {input} --seeds 1 {option} {output} --force"));
+            assert_misuse(&refused, &[output, "also reads"]);
+        }
+    }
+    assert_eq!([read(&folder.join("cluster.toml")), read(&folder.join("my.toml"))], [CLUSTER, &own]);
+}
