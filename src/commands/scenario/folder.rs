@@ -37,8 +37,14 @@ pub(super) fn write(directory: &Path, cluster: &Scenario, force: Force, screen: 
     let names = failures.iter().map(|(name, _)| *name).collect::<Vec<_>>();
     let files = failures.into_iter().map(|(name, text)| (format!("{name}.toml"), text));
     let files = [(CLUSTER_FILE.to_owned(), cluster.text.clone())].into_iter().chain(files);
+    let files = files.collect::<Vec<_>>();
+    if !force.is_given {
+        name_all_losses(directory, &files)?;
+    }
     make_folder(directory)?;
-    let files = files.map(|(name, text)| Ok((Destination::new(&directory.join(name), Content::Other, force)?, text)));
+    let files = files
+        .into_iter()
+        .map(|(name, text)| Ok((Destination::new(&directory.join(name), Content::Other, force)?, text)));
     for (destination, text) in files.collect::<Result<Vec<_>, Misuse>>()? {
         destination.write_text(&text)?;
     }
@@ -54,4 +60,22 @@ pub(super) fn write(directory: &Path, cluster: &Scenario, force: Force, screen: 
         quoted(&word)
     ))?;
     Ok(0)
+}
+
+/// Refuses if any of these files would lose its content, and names them all, because `--force` then replaces all.
+fn name_all_losses(directory: &Path, files: &[(String, String)]) -> Result<(), Misuse> {
+    let is_lost = |path: &Path, text: &str| {
+        path.is_file() && !std::fs::read(path).is_ok_and(|old| old.is_empty() || old == text.as_bytes())
+    };
+    let lost = files.iter().filter(|(name, text)| is_lost(&directory.join(name), text));
+    let names = lost.map(|(name, _)| directory.join(name).display().to_string()).collect::<Vec<_>>();
+    let (expected, them) = match names.len() {
+        0 => return Ok(()),
+        1 => ("a new file", "it"),
+        _ => ("new files", "them all"),
+    };
+    Err(Misuse::new(format_args!(
+        "{}: expected {expected}, found other content. --force replaces {them}",
+        names.join(", ")
+    )))
 }

@@ -133,3 +133,15 @@ fn an_incident_is_no_running_cluster() {
     assert_misuse(&refused, &["running cluster", "found a failure"]);
     assert!(!folder.join("leases").exists());
 }
+
+#[test]
+fn a_refusal_names_each_file_that_force_would_change() {
+    let (folder, new) = (folder("directory-edited"), "scenario new --product ovirt --storage iscsi -o leases/");
+    run(&folder, new, 0);
+    let outage = folder.join("leases/controller-failover.toml");
+    std::fs::write(&outage, read(&outage).replace("\"90s\"", "\"150s\"")).unwrap();
+    let refused = leaselab_in(&folder, &format!("{new} --hosts 4"));
+    assert_misuse(&refused, &["leases/cluster.toml, leases/controller-failover.toml: ", "--force replaces them all"]);
+    assert_misuse(&leaselab_in(&folder, new), &["leases/controller-failover.toml: ", "--force replaces it"]);
+    assert!(read(&outage).contains("150s"));
+}
