@@ -11,7 +11,7 @@ use crate::terminal::interrupt;
 use crate::terminal::progress::Progress;
 use crate::terminal::screen::Screen;
 use clap::Args;
-use harness::internal::input::selection::{Kind, left_out, read_each, remarks};
+use harness::internal::input::selection::{Kind, built_in, left_out, read_each, remarks};
 use harness::internal::misuse::Misuse;
 use harness::internal::renewal::has_baseline;
 use harness::internal::supervisor::{Supervisor, Update};
@@ -155,7 +155,7 @@ fn files_of(words: &[String]) -> Vec<String> {
         return vec![CATALOGUE.to_owned()];
     }
     // Read the file and not the copy in the program, because the file may have changed since the program was built.
-    let file_of = |word: &String| if Scenario::named(word).is_some() { catalogue_file(word) } else { word.clone() };
+    let file_of = |word: &String| if built_in(word).is_some() { catalogue_file(word) } else { word.clone() };
     words.iter().map(file_of).collect()
 }
 

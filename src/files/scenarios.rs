@@ -1,6 +1,6 @@
 //! Reads the scenarios that a command is given, and prints the warnings about them.
 
-use harness::internal::input::selection::{Kind, left_out, read, read_each, remarks};
+use harness::internal::input::selection::{Kind, built_in, left_out, read, read_each, remarks};
 use harness::internal::misuse::Misuse;
 use reports::scope::Skipped;
 use scenarios::Scenario;
@@ -32,7 +32,7 @@ pub(crate) fn runnable(
     let (mut all, mut skips) = (Vec::new(), Vec::new());
     let found = if words.is_empty() { vec![read(words, kind)?] } else { read_each(words, |_| kind)? };
     for (index, scenarios) in found.into_iter().enumerate() {
-        let is_group = words.get(index).is_none_or(|word| Path::new(word).is_dir() && Scenario::named(word).is_none());
+        let is_group = words.get(index).is_none_or(|word| Path::new(word).is_dir() && built_in(word).is_none());
         for scenario in scenarios {
             skips.push(if is_group { skip(&scenario) } else { None });
             all.push(scenario);

@@ -166,3 +166,26 @@ fn no_output_of_a_gate_replaces_a_file_that_it_has_found() {
     }
     assert_eq!([read(&folder.join("cluster.toml")), read(&folder.join("my.toml"))], [CLUSTER, &own]);
 }
+
+#[test]
+fn a_directory_with_scenarios_wins_over_a_built_in_name() {
+    let folder = folder("include-built-in");
+    let directory = folder.join("shared");
+    std::fs::create_dir(&directory).unwrap();
+    write(&directory, "index.html", "");
+    let commands = ["gate shared --seeds 1 --fail-fast", "simulate shared --seeds 1 -q"];
+    for command in commands {
+        assert!(!crate::support::stderr(&leaselab_in(&folder, command)).contains("built-in"));
+        run(&folder, command, 0);
+    }
+    write(&folder, "shared.toml", CLUSTER);
+    for command in commands {
+        let warnings = crate::support::stderr(&leaselab_in(&folder, command));
+        assert_has(&warnings, &["shared is the built-in scenario. For your file, write ./shared.toml"]);
+    }
+    write(&directory, "cluster.toml", CLUSTER);
+    write(&directory, "my.toml", format!("{INCLUDE}{OUTAGE}"));
+    for command in commands {
+        assert_has(&run(&folder, command, 1), &["db was killed"]);
+    }
+}

@@ -3,7 +3,7 @@
 use super::checked::GateCheck;
 use crate::internal::campaigns::{Judged, Subject};
 use crate::internal::describe::run::refresh_story;
-use crate::internal::input::selection::{files_in, files_of, is_scenario_file};
+use crate::internal::input::selection::{built_in, files_in, files_of, hidden_files, is_scenario_file};
 use crate::internal::input::{folders, reads, traces};
 use crate::internal::misuse::Misuse;
 use crate::internal::retest;
@@ -33,7 +33,7 @@ impl Inputs {
         let (mut inputs, mut beside_scenarios) = (Inputs::default(), Vec::new());
         for word in words {
             let path = Path::new(word);
-            if Scenario::named(word).is_some() {
+            if built_in(word).is_some() {
                 inputs.scenarios.push(word.clone());
             } else if traces::is_trace(path) || path.is_dir() && files_in(path, is_scenario_file)?.is_empty() {
                 inputs.add_traces(path)?;
@@ -57,7 +57,8 @@ impl Inputs {
                 inputs.warnings.push(format!("traces beside scenarios are tested only with --add-traces {folder}"));
             }
         }
-        let named = words.iter().filter(|word| Scenario::named(word).is_none()).map(PathBuf::from);
+        inputs.warnings.extend(hidden_files(words));
+        let named = words.iter().filter(|word| built_in(word).is_none()).map(PathBuf::from);
         let mut used = inputs.traces.clone();
         for path in inputs.scenarios.iter().map(PathBuf::from) {
             used.extend(if path.is_dir() { files_in(&path, is_scenario_file)? } else { vec![path] });

@@ -1,7 +1,7 @@
 //! Reads the text of scenario files, and finds those that others include.
 
 use super::reads::{self, Identity, identity};
-use super::selection::{files_in, is_scenario_file};
+use super::selection::{built_in, files_in, is_scenario_file};
 use crate::internal::misuse::Misuse;
 use inputs::Source;
 use scenarios::Scenario;
@@ -40,7 +40,7 @@ impl Included {
             _ => vec![PathBuf::from(format!("{word}.toml"))],
         };
         // A pipe has no identity, and could be read only once.
-        let files = words.iter().filter(|word| Scenario::named(word).is_none()).flat_map(files_of);
+        let files = words.iter().filter(|word| built_in(word).is_none()).flat_map(files_of);
         let files = files.filter_map(|file| Some((identity(&file)?, file))).collect::<Vec<_>>();
         let pairs = files.iter().filter(|_| files.len() > 1);
         let pairs = pairs.filter_map(|(own, file)| Some((*own, included_by(file, &read_text(file).ok()?)?)));

@@ -69,10 +69,26 @@ pub fn remarks(scenarios: &[Scenario]) -> impl Iterator<Item = String> {
     lines.filter(move |line| known.insert(line.clone()))
 }
 
-/// Returns the warning about what the folders among `words` have apart from these scenarios.
+/// Returns the built-in scenario that a word selects. A folder of that name wins if it has scenario files.
+pub fn built_in(word: &str) -> Option<Scenario> {
+    let has_scenarios = || files_in(Path::new(word), is_scenario_file).is_ok_and(|files| !files.is_empty());
+    Scenario::named(word).filter(|_| !has_scenarios())
+}
+
+/// Returns a warning for each word that selects a built-in scenario, although it could also mean a file.
+pub(crate) fn hidden_files(words: &[String]) -> impl Iterator<Item = String> {
+    words.iter().filter(|word| built_in(word).is_some()).filter_map(|word| {
+        let file = [word.clone(), format!("{word}.toml")].into_iter().find(|file| Path::new(file).is_file())?;
+        Some(format!("{word} is the built-in scenario. For your file, write ./{file}"))
+    })
+}
+
+/// Returns the warning about what the folders among `words` have apart from these scenarios, and about files
+/// that a built-in name hides.
 pub fn left_out(words: &[String], scenarios: &[Scenario]) -> Option<String> {
-    let paths = words.iter().filter(|word| Path::new(word).is_dir() && Scenario::named(word).is_none());
-    folders::warning(&folders::unused(paths.map(PathBuf::from), &files_of(scenarios)))
+    let paths = words.iter().filter(|word| Path::new(word).is_dir() && built_in(word).is_none());
+    let unused = folders::warning(&folders::unused(paths.map(PathBuf::from), &files_of(scenarios)));
+    hidden_files(words).chain(unused).reduce(|first, next| format!("{first}; {next}"))
 }
 
 /// Returns the files of these scenarios, and those that they include.
@@ -108,7 +124,7 @@ fn read_word(word: &str, kind: Kind, included: &Included) -> Result<Vec<Scenario
     let of_file = |file: &Path| if included.has(file) { Ok(Vec::new()) } else { one(load_file(file)?) };
     // A name of the catalogue wins over a file of the same name. The names of the canary, of generated scenarios and of
     // sequences do not.
-    if let Some(scenario) = Scenario::named(word) {
+    if let Some(scenario) = built_in(word) {
         one(scenario)
     } else if word == canary::NAME && !path.exists() {
         one(canary::scenario())
