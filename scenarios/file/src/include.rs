@@ -32,6 +32,19 @@ pub fn included_by(file: &Path, text: &str) -> Option<PathBuf> {
     Some(file.parent()?.join(document.get(INCLUDE)?.get_ref().as_str()?))
 }
 
+/// The events by which an imported cluster says who holds which lease.
+const SET_UP: [&str; 6] = ["join", "spawn", "acquire", "acquire-on", "activate", "activate-shared"];
+
+/// Whether a file has a random fault or an event beyond its set-up, and so is more than the description of a cluster.
+pub fn has_faults(text: &str) -> bool {
+    let Ok(file) = plain(text).parse::<toml::Table>() else { return false };
+    let sets_up =
+        |event: &toml::Value| event.get("do").and_then(toml::Value::as_str).is_some_and(|it| SET_UP.contains(&it));
+    let has_event = file.get("event").and_then(toml::Value::as_array).is_some_and(|all| !all.iter().all(sets_up));
+    has_event
+        || file.get("faults").and_then(toml::Value::as_table).is_some_and(|all| all.values().any(toml::Value::is_table))
+}
+
 /// Reads the `text` of the scenario file at `path`, and the file that it includes. `read` returns the text of that one, or
 /// a message that names it.
 ///

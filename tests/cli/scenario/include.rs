@@ -189,3 +189,19 @@ fn a_directory_with_scenarios_wins_over_a_built_in_name() {
         assert_has(&run(&folder, command, 1), &["db was killed"]);
     }
 }
+
+#[test]
+fn an_included_file_with_a_fault_is_run_too() {
+    let folder = with_files("variant", "[cluster]\nio_timeout = 19\n");
+    for fault in ["[[event]]\nat = '80s'\ndo = 'cut'\nlasts = '90s'\n", "[faults.cut]\nevery = '20s'\nlasts = '90s'\n"]
+    {
+        write(&folder, "cluster.toml", CLUSTER.replace("'reset'", "'kill'") + fault);
+        for words in [".", "cluster.toml my.toml"] {
+            assert_has(&run(&folder, &format!("gate {words} --seeds 4 --fail-fast"), 1), &["cluster.toml --profile"]);
+        }
+    }
+    // This one names a host that only the including file has.
+    write(&folder, "cluster.toml", format!("{CLUSTER}[[event]]\nat = '80s'\ndo = 'cut'\nlasts = '9s'\nhost = 'c'\n"));
+    write(&folder, "my.toml", format!("{INCLUDE}[[host]]\nlabel = 'c'\n"));
+    run(&folder, "gate . --seeds 1", 0);
+}

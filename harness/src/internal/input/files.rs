@@ -5,7 +5,7 @@ use super::selection::{built_in, files_in, is_scenario_file};
 use crate::internal::misuse::Misuse;
 use inputs::Source;
 use scenarios::Scenario;
-use scenarios::include::included_by;
+use scenarios::include::{has_faults, included_by};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -28,7 +28,7 @@ pub(super) fn read_included(path: &Path) -> Result<String, String> {
     read_text(path).map_err(|why| why.to_string())
 }
 
-/// The files that other files of a command include.
+/// The files that other files of a command include, apart from those that are scenarios with faults of their own.
 pub(super) struct Included(BTreeSet<Identity>);
 
 impl Included {
@@ -46,10 +46,17 @@ impl Included {
         let pairs = pairs.filter_map(|(own, file)| Some((*own, included_by(file, &read_text(file).ok()?)?)));
         let (including, included): (BTreeSet<_>, Vec<_>) = pairs.unzip();
         // Files that include each other would otherwise all be left out, and never get their error.
-        Included(included.iter().filter_map(|file| identity(file)).filter(|it| !including.contains(it)).collect())
+        let parts = included.iter().filter(|file| !is_whole_scenario(file));
+        Included(parts.filter_map(|file| identity(file)).filter(|it| !including.contains(it)).collect())
     }
 
     pub(super) fn has(&self, file: &Path) -> bool {
         identity(file).is_some_and(|it| self.0.contains(&it))
     }
+}
+
+/// A file that needs the keys of the including one cannot be run alone.
+fn is_whole_scenario(file: &Path) -> bool {
+    let text = identity(file).and_then(|_| read_text(file).ok());
+    text.is_some_and(|text| has_faults(&text) && Scenario::parse("included", "included.toml", &text).is_ok())
 }

@@ -110,7 +110,8 @@ pub fn read(words: &[String], kind: Kind) -> Result<Vec<Scenario>, Misuse> {
     Ok(read_each(words, |_| kind)?.concat())
 }
 
-/// Returns what [`read`] does, for each word apart. A file that another one includes is no scenario of its own.
+/// Returns what [`read`] does, for each word apart. A file that another one includes is no scenario of its own, unless
+/// it has a fault.
 pub fn read_each(words: &[String], kind_of: impl Fn(&str) -> Kind) -> Result<Vec<Vec<Scenario>>, Misuse> {
     let included = Included::by(words);
     let mut found =
