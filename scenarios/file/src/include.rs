@@ -80,7 +80,10 @@ pub fn parse_file(
     let (text, places) = merged.text(&as_comment(&opening_comment(&plain(text))));
     let place = |line: usize| places[line.min(places.len()) - 1];
     let located = |bad: BadScenario| BadScenario { kind: bad.kind, ..mistake(place(bad.line), bad.what) };
-    let mut scenario = Scenario::parse_as(Provenance::User, name, file, &text).map_err(located)?;
+    // The keys of either file can be the cause.
+    let of_both =
+        |bad: BadScenario| BadScenario { what: format!("{} ({file} includes {})", bad.what, files[1]), ..bad };
+    let mut scenario = Scenario::parse_as(Provenance::User, name, file, &text).map_err(|bad| of_both(located(bad)))?;
     remarks.extend(more_remarks.into_iter().chain(scenario.remarks.drain(..).map(located)));
     scenario.remarks = remarks;
     // The line of an event is always one of the scenario's own file.

@@ -53,6 +53,11 @@ fn an_error_names_its_own_file_and_line() {
     for (own, cluster, parts) in [
         (format!("{INCLUDE}[cluster]\n\nio_timeout = 'x'\n"), CLUSTER, ["my.toml:4:", "io_timeout"]),
         (INCLUDE.to_owned(), &CLUSTER.replace("on = 'a'", "on = 'z'"), ["cluster.toml:18:", "\"z\""]),
+        (
+            format!("{INCLUDE}[[storage]]\nkind = 'nfs'\n"),
+            CLUSTER,
+            ["cluster.toml:13:", "my.toml includes cluster.toml"],
+        ),
         (INCLUDE.to_owned(), "[run]\n\n[run", ["cluster.toml:3:", "expected TOML"]),
         (INCLUDE.to_owned(), &nested, ["cluster.toml:1:", "expected none in a file that my.toml includes"]),
         (INCLUDE.to_owned(), "\n", ["my.toml:1:", "found nothing in cluster.toml"]),
