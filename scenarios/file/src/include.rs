@@ -75,6 +75,11 @@ pub fn parse_file(
         return Err(mistake(place, format!("{INCLUDE}: expected none in a file that {file} includes, found one")));
     }
     let own_keys = own.keys();
+    if let (Some((at, kept)), Some((_, mut lost))) = (own.never(), merged.never()) {
+        lost.retain(|harm| !kept.contains(harm));
+        let what = format!("[expect] never: this list replaces that of {}, so {lost:?} is allowed here", files[1]);
+        remarks.extend((!lost.is_empty()).then(|| mistake(at, what)));
+    }
     merged.override_with(own).map_err(|(place, what)| mistake(place, what))?;
 
     let (text, places) = merged.text(&as_comment(&opening_comment(&plain(text))));

@@ -210,3 +210,13 @@ fn an_included_file_with_a_fault_is_run_too() {
     write(&folder, "my.toml", format!("{INCLUDE}[[host]]\nlabel = 'c'\n"));
     run(&folder, "gate . --seeds 1", 0);
 }
+
+#[test]
+fn a_limit_that_a_replaced_list_loses_is_named_with_both_files() {
+    for (never, is_lost) in [("['kill']", true), ("[]", true), ("['kill', 'reset']", false)] {
+        let done = leaselab_in(&with_files("never", &format!("[expect]\nnever = {never}\n")), "gate . --seeds 1");
+        let text = crate::support::stderr(&done);
+        let warning = "my.toml:3: [expect] never: this list replaces that of ./cluster.toml, so [\"reset\"] is allowed";
+        assert_eq!(text.contains(warning), is_lost, "{text}");
+    }
+}

@@ -33,10 +33,11 @@ struct Entry {
 }
 
 enum Node {
-    /// `string` is the content of a quoted value.
+    /// `string` is the content of a quoted value, and `items` are those of the quoted values in a list.
     Value {
         written: String,
         string: Option<String>,
+        items: Vec<String>,
     },
     Table(Table),
     Tables(Vec<Table>),
@@ -51,6 +52,9 @@ impl Node {
         let as_written = || Node::Value {
             written: text[value.span()].to_owned(),
             string: value.get_ref().as_str().map(str::to_owned),
+            items: value.get_ref().as_array().map_or(Vec::new(), |items| {
+                items.iter().filter_map(|item| Some(item.get_ref().as_str()?.to_owned())).collect()
+            }),
         };
         match value.get_ref() {
             DeValue::Table(table) => Node::Table(Table::of(table, text, at, place)),
@@ -95,6 +99,17 @@ impl Table {
             Node::Value { string, .. } => string.as_deref(),
             _ => None,
         }
+    }
+
+    /// Returns where `never` stands under `[expect]`, and the harms that it forbids.
+    pub(super) fn never(&self) -> Option<(Place, Vec<String>)> {
+        let Node::Table(expect) = &self.entries.iter().find(|entry| entry.key == EXPECT)?.node else { return None };
+        let never = expect.entries.iter().find(|entry| entry.key == "never")?;
+        let harms = match &never.node {
+            Node::Value { string, items, .. } => string.iter().chain(items).cloned().collect(),
+            _ => Vec::new(),
+        };
+        Some((never.place, harms))
     }
 
     /// Lets the keys of the including file win.
