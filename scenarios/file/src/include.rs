@@ -80,7 +80,8 @@ pub fn parse_file(
         let what = format!("[expect] never: this list replaces that of {}, so {lost:?} is allowed here", files[1]);
         remarks.extend((!lost.is_empty()).then(|| mistake(at, what)));
     }
-    merged.override_with(own).map_err(|(place, what)| mistake(place, what))?;
+    let of_entries = merged.override_with(own).map_err(|(place, what)| mistake(place, what))?;
+    remarks.extend(of_entries.into_iter().map(|(place, what)| mistake(place, what)));
 
     let (text, places) = merged.text(&as_comment(&opening_comment(&plain(text))));
     let place = |line: usize| places[line.min(places.len()) - 1];

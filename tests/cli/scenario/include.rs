@@ -220,3 +220,18 @@ fn a_limit_that_a_replaced_list_loses_is_named_with_both_files() {
         assert_eq!(text.contains(warning), is_lost, "{text}");
     }
 }
+
+#[test]
+fn an_entry_changes_the_host_that_it_names_or_says_that_it_adds_one() {
+    let merged = shown(&with_files("by-name", "[[host]]\nname = 'b'\nstarts = '9s'\n"));
+    assert_eq!(merged.hosts.iter().map(|host| host.starts.low).collect::<Vec<_>>()[1..], [9_000_000]);
+    for (entry, advice) in [
+        ("[[host]]\nlabel = 'B'", Some("\"B\" is added. To change the included one, write label = \"b\"")),
+        ("[[vm]]\nname = 'D-B'", Some("\"D-B\" is added. To change the included one, write name = \"db\"")),
+        ("[[host]]\nlabel = 'c'", None),
+    ] {
+        let scenario = load_file(&with_files("twin", entry).join("my.toml")).unwrap();
+        let remarks = scenario.remarks.iter().map(ToString::to_string).collect::<String>();
+        assert!(advice.map_or(remarks.is_empty(), |advice| remarks.contains(advice)), "{remarks}");
+    }
+}

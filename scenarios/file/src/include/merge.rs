@@ -101,6 +101,10 @@ impl Table {
         }
     }
 
+    fn name(&self) -> Option<&str> {
+        NAMES.iter().find_map(|key| self.string(key))
+    }
+
     /// Returns where `never` stands under `[expect]`, and the harms that it forbids.
     pub(super) fn never(&self) -> Option<(Place, Vec<String>)> {
         let Node::Table(expect) = &self.entries.iter().find(|entry| entry.key == EXPECT)?.node else { return None };
@@ -112,12 +116,13 @@ impl Table {
         Some((never.place, harms))
     }
 
-    /// Lets the keys of the including file win.
-    pub(super) fn override_with(&mut self, own: Table) -> Result<(), Mistake> {
-        self.merge(own, true)
+    /// Lets the keys of the including file win. Returns the remarks about entries that it may add by mistake.
+    pub(super) fn override_with(&mut self, own: Table) -> Result<Vec<Mistake>, Mistake> {
+        let mut remarks = Vec::new();
+        self.merge(own, true, &mut remarks).map(|()| remarks)
     }
 
-    fn merge(&mut self, own: Table, is_deep: bool) -> Result<(), Mistake> {
+    fn merge(&mut self, own: Table, is_deep: bool, remarks: &mut Vec<Mistake>) -> Result<(), Mistake> {
         self.place = own.place;
         for new in own.entries {
             let Some(old) = self.entries.iter_mut().find(|old| old.key == new.key) else {
@@ -125,9 +130,9 @@ impl Table {
                 continue;
             };
             match (&mut old.node, new.node) {
-                (Node::Table(old), Node::Table(own)) if is_deep => old.merge(own, new.key != EXPECT)?,
+                (Node::Table(old), Node::Table(own)) if is_deep => old.merge(own, new.key != EXPECT, remarks)?,
                 (Node::Tables(old), Node::Tables(own)) if !old.is_empty() && !own.is_empty() => {
-                    merge_entries(&new.key, old, own)?;
+                    merge_entries(&new.key, old, own, remarks)?;
                 }
                 // An empty list adds no entry, and takes none away.
                 (Node::Tables(_), Node::Tables(own)) if own.is_empty() => {}
@@ -173,27 +178,30 @@ impl Table {
 }
 
 /// Merges the entries `[[kind]]` of the including file into those of the included one.
-fn merge_entries(kind: &str, all: &mut Vec<Table>, own: Vec<Table>) -> Result<(), Mistake> {
+fn merge_entries(kind: &str, all: &mut Vec<Table>, own: Vec<Table>, remarks: &mut Vec<Mistake>) -> Result<(), Mistake> {
     let (included, mut changed) = (if kind == EVENT { 0 } else { all.len() }, Vec::new());
     for entry in own {
         let name = NAMES.iter().find_map(|key| Some((*key, entry.string(key)?)));
         let is_meant = |old: &Table| {
             let differs = |key: &&str| old.string(key).zip(entry.string(key)).is_some_and(|(old, new)| old != new);
-            // A host without a label is called by its name.
-            let is_named = |(key, name)| old.string(key).or_else(|| old.string("name")) == Some(name);
+            // A host that has only a label or only a name is called by that under both keys.
+            let is_named = |(key, name)| old.string(key).or_else(|| old.name()) == Some(name);
             name.is_none_or(is_named) && !SCOPES.iter().any(differs)
         };
         let meant = (0..included).filter(|index| is_meant(&all[*index])).collect::<Vec<_>>();
         let mistake =
             |expected: &str, found: &str| (entry.place, format!("[[{kind}]]: expected {expected}, found {found}"));
         match meant[..] {
-            [] => all.push(entry),
+            [] => {
+                remarks.extend(remark_on_twin(kind, &entry, &all[..included]));
+                all.push(entry);
+            }
             [index] if changed.contains(&index) => {
                 return Err(mistake("one entry for each of the included file, or a new name", "a second one"));
             }
             [index] => {
                 changed.push(index);
-                all[index].merge(entry, true)?;
+                all[index].merge(entry, true, remarks)?;
             }
             _ => {
                 let key = match name {
@@ -209,4 +217,18 @@ fn merge_entries(kind: &str, all: &mut Vec<Table>, own: Vec<Table>) -> Result<()
         }
     }
     Ok(())
+}
+
+/// Returns a remark if an `added` entry is called like an included one, but with other capitals or punctuation, or under
+/// the other key.
+fn remark_on_twin(kind: &str, added: &Table, included: &[Table]) -> Option<Mistake> {
+    let letters = |name: &str| name.to_lowercase().replace(|it: char| !it.is_alphanumeric(), "");
+    let name = added.name()?;
+    let is_twin = |old: &&Table| {
+        let is_like = |key: &&str| old.string(key).is_some_and(|own| letters(own) == letters(name));
+        NAMES.iter().any(is_like) && SCOPES.iter().all(|key| old.string(key) == added.string(key))
+    };
+    let twin = included.iter().find(is_twin)?;
+    let (key, own) = NAMES.iter().find_map(|key| Some((key, twin.string(key)?)))?;
+    Some((added.place, format!("[[{kind}]]: {name:?} is added. To change the included one, write {key} = {own:?}")))
 }
