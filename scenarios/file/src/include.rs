@@ -112,12 +112,11 @@ fn read_table(index: usize, file: &str, text: &str) -> Result<(Table, Vec<BadSce
 }
 
 impl Scenario {
-    /// Reads a scenario file that is in UTF-8.
+    /// Reads a scenario file that is in UTF-8, and the file that it includes.
     ///
     /// # Errors
     ///
     /// Returns one line that states the place, what was expected and what was found.
-    #[deprecated = "read the file and give its text to Scenario::parse"]
     pub fn load(path: &Path) -> Result<Scenario, BadScenario> {
         let file = path.display().to_string();
         let text = std::fs::read_to_string(path).map_err(|error| BadScenario {

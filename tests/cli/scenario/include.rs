@@ -235,3 +235,9 @@ fn an_entry_changes_the_host_that_it_names_or_says_that_it_adds_one() {
         assert!(advice.map_or(remarks.is_empty(), |advice| remarks.contains(advice)), "{remarks}");
     }
 }
+
+#[test]
+fn a_rust_program_loads_both_files() {
+    let folder = with_files("load", OUTAGE);
+    assert_eq!(Scenario::load(&folder.join("my.toml")).unwrap().text, shown(&folder).text);
+}
