@@ -221,6 +221,38 @@ fn reason(evidence: &Evidence<'_>) -> Reason {
 mod tests {
     use super::*;
 
+    /// All but [`Policy::ComparedWithReference`], whose runs were judged by that comparison.
+    const POLICIES_OF_OWN_RUNS: [Policy; 5] = [
+        Policy::AsWritten,
+        Policy::SelfTest,
+        Policy::SelfTestOfBuild,
+        Policy::BuildMayHaveFixedIt,
+        Policy::OneInvariant,
+    ];
+
+    #[test]
+    fn each_policy_has_its_verdicts() {
+        use Reason::{ExpectationOpen, Holds, LikeReference, SelfTestFailed, Violated, ViolatedAsExpected};
+        let (expected, gaps) = (&Expected::Violated(Vec::new()), &Gaps::default());
+        // Without a violation, with the expected one, and with another.
+        for (policy, reasons) in [
+            (Policy::AsWritten, [ExpectationOpen, ViolatedAsExpected, Violated]),
+            (Policy::SelfTest, [SelfTestFailed, ViolatedAsExpected, Violated]),
+            (Policy::SelfTestOfBuild, [SelfTestFailed, ViolatedAsExpected, ViolatedAsExpected]),
+            (Policy::BuildMayHaveFixedIt, [Holds, ViolatedAsExpected, Violated]),
+            (Policy::OneInvariant, [Holds, ViolatedAsExpected, Violated]),
+            (Policy::ComparedWithReference, [LikeReference; 3]),
+        ] {
+            let with = |violations, is_contradictory| {
+                judge(&Evidence { expected, policy, violations, reach: Reach::AllSeeds, gaps, is_contradictory })
+                    .reason()
+            };
+            let all = [Violations::None, Violations::Expected, Violations::Unexpected];
+            assert_eq!(all.map(|violations| with(violations, false)), reasons, "{policy:?}");
+            assert_eq!(all.map(|violations| with(violations, true)), [Reason::Contradictory; 3], "{policy:?}");
+        }
+    }
+
     #[test]
     fn no_gap_is_green_and_none_hides_a_violation() {
         let all_gaps = [
@@ -232,12 +264,14 @@ mod tests {
         for gaps in &all_gaps {
             for expected in &[Expected::Holds, Expected::HoldsWithinBound, Expected::Violated(Vec::new())] {
                 for reach in [Reach::Cut, Reach::OneSeed, Reach::AllSeeds, Reach::Bound, all_states] {
-                    for policy in [Policy::AsWritten, Policy::BuildMayHaveFixedIt] {
+                    for policy in POLICIES_OF_OWN_RUNS {
                         let with = |violations| {
                             judge(&Evidence { expected, policy, violations, reach, gaps, is_contradictory: false })
                         };
                         assert!(!with(Violations::None).is_green() && !with(Violations::Expected).is_green());
-                        assert_eq!(with(Violations::Unexpected).reason(), Reason::Violated);
+                        let unexpected = with(Violations::Unexpected);
+                        assert!(!unexpected.is_green() && unexpected.has_violation());
+                        assert_eq!(unexpected.reason() == Reason::Violated, policy != Policy::SelfTestOfBuild);
                     }
                 }
             }
