@@ -5,7 +5,7 @@ use super::facts::{Fact, Kind, Place, Role};
 use super::lvm::LvmNarrator;
 use super::spans::JOINED;
 use super::{Names, Phrase, SECOND};
-use lease_core::api::{DiskId, EngineEvent, Mode, Request, Signal, TakeoverReason};
+use lease_core::api::{DiskId, EngineEvent, LsId, Mode, Request, Signal, TakeoverReason};
 use model::action::{HostReport, Part};
 use model::history::Subject;
 use model::hosted::AgentState;
@@ -59,6 +59,8 @@ pub(crate) struct Narrator {
     decisive_reads: BTreeMap<(DiskId, IoId), (Host, ResourceIx)>,
     /// The last renewal of each host that has ever joined.
     renewed: BTreeMap<Host, Instant>,
+    /// The same for each of its lockspaces.
+    renewed_in: BTreeMap<(Host, LsId), Instant>,
     /// The VMs that have crashed or were shut down, and have not run on that host since.
     pub(super) ending: BTreeSet<(Process, Host)>,
     /// The hosts that have left, or whose daemon has ended, at least once.
@@ -529,8 +531,9 @@ impl Narrator {
     fn engine_fact(&mut self, names: Names<'_>, at: Instant, host: Host, event: &EngineEvent) -> Option<Fact> {
         let host_did = |kind, what: &str| Fact::new(kind, format!("{:#} {what}", names.host(host)));
         Some(match event {
-            EngineEvent::Renewed { .. } => {
+            EngineEvent::Renewed { lockspace, .. } => {
                 self.renewed.insert(host, at);
+                self.renewed_in.insert((host, *lockspace), at);
                 return None;
             }
             EngineEvent::Run { because, lver, .. } => {
@@ -557,9 +560,9 @@ impl Narrator {
                 host_did(Kind::Message, "found another host's request for a lease that it held")
             }
             EngineEvent::JoinFailed { .. } => host_did(Kind::Refused, "failed to join"),
-            EngineEvent::Killing { failed, .. } => {
+            EngineEvent::Killing { lockspace, failed } => {
                 self.were_away.insert(host);
-                let age = self.renewed.get(&host).map(|last| length(at.micros_since(*last)));
+                let age = self.renewed_in.get(&(host, *lockspace)).map(|last| length(at.micros_since(*last)));
                 let age = age.map_or(String::new(), |age| format!("Its last renewal was {age} old."));
                 // Unless the lockspace has failed, an administrator removes it. `request_fact` describes that request.
                 return failed.then(|| {

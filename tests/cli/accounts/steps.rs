@@ -1,7 +1,7 @@
 //! The steps of a run have all its causes, before their effects. Summary, timeline and advice agree with them.
 
 use crate::report::headlines::visible_text;
-use crate::support::{depth, folder, leaselab, leaselab_in, read, sample, stdout, unwrapped};
+use crate::support::{depth, folder, leaselab, leaselab_in, read, run, sample, stdout, unwrapped};
 use model::Action;
 use reports::account::{Account, Fact};
 use reports::story::Story;
@@ -203,4 +203,15 @@ fn a_flaw_that_the_ballot_does_not_show_is_not_its_cause() {
             && !answer.contains("regressed_leader"),
         "{answer}"
     );
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_age_of_a_renewal_is_that_of_the_lockspace_that_has_failed() {
+    let folder = folder("steps-two-lockspaces");
+    run(&folder, "scenario new --product ovirt-hosted --storage iscsi -o small/", 0);
+    let simulate = "simulate small/controller-failover.toml --set outage=120s --seed 0 --property I-UP";
+    let text = unwrapped(&run(&folder, simulate, 1));
+    let ages = text.split("Its last renewal was ").skip(1).map(|rest| &rest[..2]).collect::<Vec<_>>();
+    assert!(!ages.is_empty() && ages.iter().all(|age| ["79", "80", "81"].contains(age)), "{text}");
 }
