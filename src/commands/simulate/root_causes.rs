@@ -41,6 +41,9 @@ pub(super) fn run(
     let profile = arguments.profile_of(&scenarios[0]);
     let folder = check_root_causes_arguments(profile, arguments.trace.as_deref())?;
     let output = Destination::of(arguments.root_causes.output.as_deref(), Content::Markdown, arguments.files.force)?;
+    if let Some(property) = arguments.property {
+        screen.warn(&format!("--property {property} is left out: without --seed, --root-causes checks all invariants"));
+    }
     interrupt::listen();
     let watch = Stopwatch::start();
     let go_on = || !interrupt::interrupted() && arguments.budget.is_none_or(|budget| watch.elapsed() < budget);

@@ -105,3 +105,11 @@ fn it_is_for_3_8_5_and_for_nothing_that_it_does_not_write() {
         assert_eq!((output.status.code(), told.lines().count()), (Some(2), 1), "{arguments:?}: {told}");
     }
 }
+
+#[test]
+fn it_says_that_it_leaves_out_a_property() {
+    let output = leaselab(
+        "simulate vm-unhealthy-host-not-fenced --profile sanlock_3_8_5 --root-causes --seeds 1 --property I-EX",
+    );
+    crate::support::assert_has(&crate::support::stderr(&output), &["--property I-EX is left out"]);
+}
