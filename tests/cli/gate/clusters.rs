@@ -8,7 +8,7 @@ fn files(test: &str) -> PathBuf {
     cases(&format!("cluster-{test}"), "cluster")
 }
 
-fn edit(file: &Path, old: &str, new: &str) {
+pub(super) fn edit(file: &Path, old: &str, new: &str) {
     let text = read(file);
     assert!(text.contains(old), "{text}");
     std::fs::write(file, text.replace(old, new)).unwrap();

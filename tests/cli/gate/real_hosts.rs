@@ -1,5 +1,6 @@
 //! Settings that once had a green gate, although emulated hosts did the forbidden harm with them.
 
+use super::clusters::edit;
 use crate::support::{assert_has, cases, json, read, run, unwrapped};
 use scenarios::delays::PathTimers;
 use serde_json::Value;
@@ -8,12 +9,6 @@ use tune::formulas::{Queue, Setting};
 
 fn files(test: &str) -> PathBuf {
     cases(&format!("real-hosts-{test}"), "real-hosts")
-}
-
-fn edit(file: &Path, old: &str, new: &str) {
-    let text = read(file);
-    assert!(text.contains(old), "{text}");
-    std::fs::write(file, text.replace(old, new)).unwrap();
 }
 
 /// Returns the output of a red quick gate, and its remedy.
