@@ -20,7 +20,7 @@ const O_CREAT: i32 = 0o100;
 const O_EXCL: i32 = 0o200;
 const STDOUT: i32 = 1;
 const O_NONBLOCK: i32 = 0o4000;
-const F_SETFL: i32 = 4;
+pub(crate) const F_SETFL: i32 = 4;
 /// The second byte of each request to a watchdog device.
 const WATCHDOG_IOCTL_BASE: u8 = b'W';
 const SO_PEERCRED: i32 = 17;

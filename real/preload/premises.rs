@@ -4,6 +4,8 @@
 use crate::Global;
 use crate::call::FIRST_DESCRIPTOR;
 use crate::crashes::fail;
+use crate::files::F_SETFL;
+use crate::process::{AF_UNIX, SOCK_STREAM};
 
 const O_ACCMODE: i32 = 3;
 const O_RDONLY: i32 = 0;
@@ -11,12 +13,9 @@ const O_WRONLY: i32 = 1;
 /// O_SYNC includes this flag.
 const O_DSYNC: i32 = 0o10_000;
 const O_DIRECT: i32 = if cfg!(target_arch = "x86_64") { 0o40_000 } else { 0o200_000 };
-const AF_UNIX: i32 = 1;
-const SOCK_STREAM: i32 = 1;
 const SOCK_TYPE_MASK: i32 = 0xf;
 const SOCK_CLOEXEC: i32 = 0o2_000_000;
 const F_SETFD: i32 = 2;
-const F_SETFL: i32 = 4;
 /// F_SETLK and F_SETLKW, and their forms for an open file description.
 const LOCK_COMMANDS: [i32; 4] = [6, 7, 37, 38];
 const F_WRLCK: i16 = 1;

@@ -20,8 +20,8 @@ unsafe extern "C" {
     fn socketpair(family: i32, kind: i32, protocol: i32, pair: *mut [i32; 2]) -> i32;
 }
 
-const AF_UNIX: i32 = 1;
-const SOCK_STREAM: i32 = 1;
+pub(crate) const AF_UNIX: i32 = 1;
+pub(crate) const SOCK_STREAM: i32 = 1;
 const WNOHANG: i32 = 1;
 /// MCL_CURRENT and MCL_FUTURE.
 const ALL_PAGES: i32 = 3;

@@ -19,7 +19,7 @@ const RENEWAL_PAUSE: u64 = SECOND / 2;
 /// The time between two tests of wdmd, in seconds. A lease fails them from one such interval before it expires.
 pub(crate) const TEST_INTERVAL: u64 = 10;
 /// The timeout of the watchdog, in seconds.
-pub(crate) const WATCHDOG: u64 = 60;
+pub(crate) const WATCHDOG: u64 = inputs::boot::USUAL_WATCHDOG as u64;
 /// A trial lasts for so long after a host can have been reset, a lease can have been taken over, or a fault has ended.
 const AFTERMATH: u64 = 45 * SECOND;
 

@@ -142,7 +142,10 @@ fn unrepeatable_setting(scenario: &Scenario) -> Option<String> {
         (is_plain && unusual_requests.iter().any(|one_in| *one_in > 0), "a key `.._one_in` of [workload]"),
         (resources.iter().any(|it| it.num_hosts > 0 || it.version > 0), "`num_hosts` or `version`"),
         (lvm.groups.iter().any(|it| it.commands.is_some()), "the random `commands` of a group"),
-        (any_host(|it| it.watchdog.is_some_and(|it| it != Range::exactly(60))), "a `watchdog` other than 60"),
+        (
+            any_host(|it| it.watchdog.is_some_and(|it| it != Range::exactly(crate::aim::WATCHDOG))),
+            "a `watchdog` other than 60",
+        ),
         (any_host(|it| it.device != Device::Exact), "`device`"),
         (any_host(|it| it.test_interval != 10 || it.kill_grace != 40), "`test_interval` or `kill_grace`"),
         (any_host(|it| it.workers != 8 || it.read_extend.is_some()), "`workers` or `read_extend`"),

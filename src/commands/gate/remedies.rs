@@ -5,10 +5,8 @@ use super::work::Work;
 use crate::terminal::interrupt::{self, may_go_on};
 use crate::terminal::progress::Progress;
 use crate::terminal::screen::Screen;
-use harness::internal::campaigns::Subject;
 use harness::internal::describe::layout::Paragraph;
 use harness::internal::gate::checked::GateCheck;
-use harness::internal::gate::plan::FIRST_SEEDS;
 use harness::internal::gate::variation::Variation;
 use harness::internal::input::selection::{neighbours, word};
 use lease_core::printable::quoted;
@@ -17,8 +15,7 @@ use remedies::cluster::{File, Outcome, RedGate, clusters, remedy};
 use reports::results::Expectation;
 use reports::scope::ClusterRemedy;
 use scenarios::origin::{is_own, lacks_watchdog};
-use scenarios::{Experiment, RunId, RunKind, RunRequest, Runner, Settings, Toll, hard_cases};
-use std::ops::Range;
+use scenarios::{Experiment, RunId, RunKind, Runner, Settings, Toll, hard_cases};
 
 /// Whether a verdict is about the runs of a user's file, in a gate that searches remedies.
 pub(super) fn is_searched(work: &Work<'_>, check: &GateCheck<'_>) -> bool {
@@ -77,7 +74,7 @@ fn of_cluster(
     for scenario in &others {
         let profile = work.arguments.profile.or(scenario.profile).unwrap_or(files[0].profile);
         let Ok(experiment) = Experiment::with(scenario, profile, &given) else { continue };
-        let judgement = experiment.judge(seeds_of(&experiment, work, runner), runner);
+        let judgement = experiment.judge(work.options.seeds_of(&experiment, runner), runner);
         let outcome = match &judgement.failure {
             Some(failure) if failure.run.kind != RunKind::Fixed => Outcome::Failed(failure.run),
             None if judgement.ruling().is_green() => Outcome::Passed(judgement.toll),
@@ -99,19 +96,9 @@ fn of_cluster(
         let (words, settings) = (words.join(" "), quoted(&settings.to_string()));
         format!("leaselab gate {words} --set {settings}{}", work.arguments.choice_of_runs())
     };
-    let seeds = |experiment: &Experiment<'_>| seeds_of(experiment, work, runner);
+    let seeds = |experiment: &Experiment<'_>| work.options.seeds_of(experiment, runner);
     let failed_run = |index: usize| cluster.get(index)?.violating_run(&may_go_on);
     remedy(&files, &RedGate { given, runner, seeds: &seeds, failed_run: &failed_run, command: &command })
-}
-
-/// Returns the seeds that the gate gives a file.
-fn seeds_of(experiment: &Experiment<'_>, work: &Work<'_>, runner: Runner<'_>) -> Range<u64> {
-    let first = work.options.first_seed;
-    let actions = experiment.sample(RunKind::Plain, first..first + FIRST_SEEDS, runner, |case| {
-        Some(RunRequest::of(&case).go_on(|_| may_go_on()).run().outcome.actions)
-    });
-    let subject = Subject { scenario: experiment.scenario(), profile: experiment.profile() };
-    work.options.seeds(work.options.depth.seeds(subject, actions.iter().sum::<u64>() / FIRST_SEEDS))
 }
 
 fn outcome(check: &GateCheck<'_>) -> Outcome {

@@ -13,7 +13,7 @@ use scenarios::{Mount, Product, ProfileName, Scenario, StorageKind, profile_of_h
 use std::collections::BTreeSet;
 
 const SECOND: f64 = 1e6;
-/// A longer watchdog timeout is a multiple of so many seconds.
+/// A longer watchdog timeout is a multiple of so many seconds, which most devices can count.
 const WATCHDOG_STEP: u64 = 10;
 /// Each step delays every failover, so at most so many are worth a wait that outlasts the leases.
 const WATCHDOG_STEPS_MAX: u64 = 4;
@@ -69,7 +69,7 @@ pub fn with_io_timeout(scenario: &Scenario, profile: ProfileName, io_timeout: u6
     }
     let mut seconds = slowest(scenario).watchdog as u64;
     if has_hasty_newcomers(scenario, profile) && newcomer_needs_no_fault(io_timeout, seconds) {
-        seconds = (2 * io_timeout + 1).next_multiple_of(WATCHDOG_STEP);
+        seconds = watchdog_for_newcomers(io_timeout);
         least.watchdog = Some((seconds, WatchdogNeed::Newcomers));
     }
     let setting = in_place_of_own(Setting::with_watchdog(io_timeout as f64, seconds as f64), scenario);
@@ -92,6 +92,15 @@ pub fn watchdog_to_outlast(setting: Setting, is_on_nfs: bool) -> Option<u64> {
     }
     let mut longer = (1..=WATCHDOG_STEPS_MAX).map(|steps| (own / WATCHDOG_STEP + steps) * WATCHDOG_STEP);
     longer.find(|watchdog| outlasts(*watchdog))
+}
+
+/// Returns the shortest watchdog timeout with which a host of sanlock 5.1.1 that has just joined waits long enough.
+pub(crate) fn watchdog_for_newcomers(io_timeout: u64) -> u64 {
+    let mut watchdog = WATCHDOG_STEP;
+    while newcomer_needs_no_fault(io_timeout, watchdog) {
+        watchdog += WATCHDOG_STEP;
+    }
+    watchdog
 }
 
 /// Whether all hosts run sanlock 5.1.1.

@@ -1,11 +1,10 @@
 //! The options and limits that all steps of a gate share.
 
-use super::plan::Depth;
-use crate::internal::campaigns::{CampaignOptions, Seeds};
+use super::plan::{Depth, FIRST_SEEDS};
+use crate::internal::campaigns::{CampaignOptions, Seeds, Subject};
 use lease_core::mutants::Mutant;
 use model::history::Property;
-use scenarios::Policy;
-use scenarios::ProfileName;
+use scenarios::{Experiment, Policy, ProfileName, RunKind, RunRequest, Runner};
 use std::ops::Range;
 
 /// A bug in the engine may enlarge a state space. The search stops when the space has this many times the expected
@@ -54,6 +53,16 @@ impl GateOptions {
     /// Returns the seeds that the user has chosen, or else the `usual` number of them.
     pub fn seeds(self, usual: u64) -> Range<u64> {
         self.first_seed..self.first_seed.saturating_add(self.seed_count.unwrap_or(usual))
+    }
+
+    /// Returns the seeds that the gate gives a file. Its first runs show what one costs.
+    pub fn seeds_of(self, experiment: &Experiment<'_>, runner: Runner<'_>) -> Range<u64> {
+        let (first, may_go_on) = (self.first_seed..self.first_seed + FIRST_SEEDS, runner.may_go_on);
+        let actions = experiment.sample(RunKind::Plain, first, runner, |case| {
+            Some(RunRequest::of(&case).go_on(|_| may_go_on()).run().outcome.actions)
+        });
+        let subject = Subject { scenario: experiment.scenario(), profile: experiment.profile() };
+        self.seeds(self.depth.seeds(subject, actions.iter().sum::<u64>() / FIRST_SEEDS))
     }
 
     /// Returns the options for a campaign over these seeds under a profile, with the gate's threads, deliberate bug and

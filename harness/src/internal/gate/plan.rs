@@ -16,7 +16,7 @@ use scenarios::{
 use std::sync::OnceLock;
 
 /// How many seeds of each scenario are run at first. Their actions decide how many more the scenario gets.
-pub const FIRST_SEEDS: u64 = 4;
+pub(crate) const FIRST_SEEDS: u64 = 4;
 /// If a scenario must hold, all its seeds together have about this many actions. So long scenarios get fewer seeds.
 const ACTIONS: u64 = 150_000;
 /// The same for a user's own scenario, under each profile. Users have few scenarios, and no others make up for them.

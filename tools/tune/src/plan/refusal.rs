@@ -29,8 +29,7 @@ pub(super) fn newcomer(trial: &Trial, statement: &Statement, safe: u32, proof: &
     if let Some(Failure { test: Test::Join, failed, runs, .. }) = &proof.failure {
         why += &format!(". That happened in {failed} of {runs} simulated joins");
     }
-    // Watchdogs usually count in steps of 10 s or less.
-    let mut watchdog = (needed.io_timeout / 5.0).floor() * 10.0 + 10.0;
+    let mut watchdog = crate::configuration::watchdog_for_newcomers(needed.io_timeout as u64) as f64;
     if statement.is_ovirt()
         && let Some(longer) =
             crate::configuration::watchdog_to_outlast(Setting { watchdog, ..needed }, statement.is_on_nfs())
