@@ -105,7 +105,17 @@ fn add_names(question: &str, in_full: bool, answer: &mut Answer) {
         let line = answer.explanations.first().map_or_else(|| text::safe(question), |first| first.line.clone());
         for name in found {
             let meaning = name.summary.as_ref().filter(|_| !in_full).unwrap_or(&name.meaning);
-            answer.explanations.push(explanation(name, meaning, [name.kind.words()[0], name.kind.id()], &line));
+            // What a word means comes before the answers that do not have it in their title.
+            let is_aside = |other: &Explanation| {
+                other.source == table::Source::Question && other.title.is_none_or(|title| !title.contains(&name.name))
+            };
+            let place = match answer.explanations.iter().position(is_aside) {
+                Some(first) if name.kind == Kind::Term && spellings(&subject).contains(&name.name.as_str()) => first,
+                _ => answer.explanations.len(),
+            };
+            answer
+                .explanations
+                .insert(place, explanation(name, meaning, [name.kind.words()[0], name.kind.id()], &line));
         }
         answer.unknown = Unknown::default();
     } else if answer.explanations.is_empty() {

@@ -338,3 +338,11 @@ fn the_terms_of_a_red_gate_are_known() {
         assert!(crate::support::leaselab(&["explain", term]).status.success(), "{term}");
     }
 }
+
+#[test]
+fn the_meaning_of_a_term_comes_first() {
+    for (word, term) in [("rejoins", "rejoin"), ("no_path_retry", "no_path_retry")] {
+        let text = crate::support::stdout(&crate::support::leaselab(&["explain", word]));
+        assert!(text.starts_with(&format!("{term} (term): ")), "{text}");
+    }
+}
