@@ -79,3 +79,13 @@ fn no_stored_file_has_an_ignored_demand() {
     }
     assert!(opened > 10, "{opened} files");
 }
+
+#[test]
+fn a_key_of_the_cluster_is_used_if_any_storage_needs_it() {
+    let text = "cluster = { fast_io_fail_tmo = 60, no_path_retry = 16 }\n\
+        storage = [{ name = 'nfs', kind = 'nfs', hard = true }, { name = 'san' }]\n\
+        lockspace = [{ storage = 'san' }]\nresource = [{ name = 'db' }]\n\
+        vm = [{ name = 'db', lease = 'db', storage = 'san' }]";
+    let keys = unused(&parse(text)).iter().map(ToString::to_string).collect::<String>();
+    assert!(!keys.contains("fast_io_fail_tmo"), "{keys}");
+}

@@ -158,9 +158,12 @@ fn unmet(need: Need, scenario: &Scenario, entry: &Entry<'_>) -> Option<Reason> {
         }
         Need::FailingIo if has_vms || has_volumes => {
             // Beside `no_path_retry = "queue"`, a timer counts for each number that `--set` tries.
-            let is_hard = scenario.storages.get(entry.index)?.kind == StorageKind::Hard;
-            let is_real_queue = scenario.multipath(entry.index).is_some() && scenario.product().is_some();
-            (!is_hard || is_real_queue, Reason::HardStorage)
+            let can_fail = |storage: usize| {
+                let is_real_queue = scenario.multipath(storage).is_some() && scenario.product().is_some();
+                scenario.storages[storage].kind != StorageKind::Hard || is_real_queue
+            };
+            let is_meant = |storage: &usize| entry.table != "storage" || *storage == entry.index;
+            ((0..scenario.storages.len()).filter(is_meant).any(can_fail), Reason::HardStorage)
         }
         // Without writers, the keys of multipath still make hosts reconnect.
         Need::QueuedIo | Need::FailingIo
