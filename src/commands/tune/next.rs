@@ -79,20 +79,20 @@ fn what_if(trial: &Trial, answer: &Answer, outages: &Outages) -> Option<(String,
     let outage = |seconds: f64| (format!("an outage of {seconds} s"), format!("{storage_loss} --outage {seconds}s"));
     let (failure, scenario) = match answer.recommended? {
         _ if !can_run_today(trial) => return None,
-        new if new > answer.current.seconds => outage(outages.stated_length().unwrap_or(trial.seconds)),
+        new if new > answer.current.seconds => outage(outages.stated_length().unwrap_or(trial.seen())),
         // For LVM, an outage that outlasts both settings shows the takeover.
         new if new < answer.current.seconds && answer.is_for_lvm => outage(2.0 * (today.lost_after() + today.watchdog)),
         new if new < answer.current.seconds => ("the crash of a host".to_owned(), "vm-power-loss".to_owned()),
         _ if !own.fits(&today, answer.queue()) => outage((today.lost_after() + today.watchdog + 60.0).max(400.0)),
-        _ if own.queues_for() < trial.seconds && trial.today != trial.advised => outage(trial.seconds),
+        _ if own.queues_for() < trial.seconds && trial.today != trial.advised => outage(trial.seen()),
         _ => return None,
     };
     // The choices name a watchdog that changes, and the scenarios have the usual one.
     let is_settled = today.watchdog != advised.watchdog || advised.watchdog == Setting::new(0.0).watchdog;
     let watchdog = if is_settled { String::new() } else { format!(",watchdog={}", today.watchdog) };
     let [today, advised] = trial.choices();
-    // Without a stated cluster, the length includes the time to reconnect.
-    let reconnect = if answer.reconnect == 0.0 && scenario.contains("--outage") { ",reconnect=0s" } else { "" };
+    // The length includes the time to reconnect.
+    let reconnect = if scenario.contains("--outage") { ",reconnect=0s" } else { "" };
     let [today, advised] = [today, advised].map(|choice| format!("--set {choice}{watchdog}{reconnect}"));
     Some((failure, format!("leaselab what-if {scenario} {today} {advised}")))
 }

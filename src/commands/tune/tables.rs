@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 use text::number::counted;
 use text::wrap::paragraph;
 use tune::answer::{Answer, Outages, Rate, VDSM};
-use tune::formulas::{Queue, Setting};
+use tune::formulas::Queue;
 use tune::length::Length;
 use tune::multipath::Retries;
 use tune::{simulated, words};
@@ -130,8 +130,10 @@ fn cluster_losses(answer: &Answer, outages: &Outages, arguments: &Arguments) -> 
 fn rows_of_vdsm(answer: &Answer) -> String {
     let mut text = "vdsm documents these values, by outage length:\n".to_owned();
     for (io_timeout, retries, outage) in VDSM {
-        let setting = Setting { io_timeout: f64::from(io_timeout), ..answer.current_row().setting };
-        let fits = Retries::new(retries).verdict(&setting, Queue::USUAL);
+        let Some(row) = answer.rows.iter().find(|row| row.setting.io_timeout == f64::from(io_timeout)) else {
+            continue;
+        };
+        let fits = Retries::new(retries).verdict(&row.setting, Queue::USUAL);
         let _ = writeln!(text, "  {outage:>3} s: io_timeout {io_timeout}, no_path_retry {retries} {fits}");
     }
     text

@@ -171,7 +171,10 @@ pub(super) fn not_tested(study: &Study<'_>, detail: Detail) -> Vec<String> {
     let answer = &study.answer;
     let tested = answer.plan.as_ref().and_then(|plan| plan.tested(detail));
     let mut sentences = vec![match tested {
-        Some(tested) => format!("{tested} It leaves {MARGIN} s before a kill or a reset."),
+        Some(tested) if matches!(study.outages, Outages::ToSurvive { .. }) => {
+            format!("{tested} It leaves {MARGIN} s before a kill or a reset.")
+        }
+        Some(tested) => tested,
         None if answer.recommended.is_some() => "The advice is calculated.".to_owned(),
         None => "This result is not based on a test of your hosts.".to_owned(),
     }];

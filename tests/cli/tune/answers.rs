@@ -164,13 +164,17 @@ fn a_dangerous_multipath_setting_is_the_headline() {
         (format!("{LOGS} --no-path-retry 32"), "no_path_retry 32 can reset hosts until io_timeout is 25"),
         ("--no-path-retry queue --io-timeout 20".to_owned(), "no_path_retry queue can reset hosts: lower it to 29 now"),
         (
+            "--length 20s --io-timeout 2 --watchdog 10 --no-path-retry 0".to_owned(),
+            "No value of no_path_retry is safe with io_timeout 2 and a watchdog timeout of 10 s",
+        ),
+        (
             "ROOT/tests/data/samples/incident/node2.renewal --outages 1 --length 8s --no-path-retry 16".to_owned(),
             "Lower no_path_retry to 9 before you set io_timeout 5",
         ),
     ] {
         let (status, text, page) = with_page("tune-multipath", &arguments);
         assert_eq!(status, Some(1), "{text}");
-        assert!(text.starts_with(headline) && page.contains(&format!("<h1>{headline}</h1>")), "{text}");
+        assert!(unwrapped(&text).starts_with(headline) && page.contains(&format!("<h1>{headline}</h1>")), "{text}");
     }
     for fitting in ["fail", "17"] {
         let (status, text) = without_page(&format!("{LOGS} --no-path-retry {fitting}"));

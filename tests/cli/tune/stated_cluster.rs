@@ -424,6 +424,29 @@ fn all_cases() -> Vec<(Site, f64)> {
     cases
 }
 
+#[test]
+#[ignore = "slow"]
+fn the_printed_comparison_counts_the_time_to_reconnect_once() {
+    let here = folder("tune-reconnect-once");
+    let text = run(&here, "tune --length 90s --product ovirt --storage iscsi --verbose", 0);
+    let command = text.lines().find_map(|line| line.trim().strip_prefix("leaselab what-if ")).expect("it has one");
+    check(command, &["--outage 105s", "reconnect=0s"], &[]);
+    check(&run(&here, &format!("what-if {command} --seeds 20"), 0), &["kills no VMs", "Consider io_timeout 19"], &[]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn advice_that_accepts_a_loss_claims_no_margin() {
+    let command = "tune --length 30s..200s --outages 2 --accept 1 --product ovirt --storage iscsi";
+    check(&run(&folder("tune-no-margin"), command, 0), &["does not survive every outage"], &["It leaves 5 s"]);
+}
+
+#[test]
+fn the_pairs_of_vdsm_have_the_limits_of_the_table() {
+    let text = run(&folder("tune-pairs-of-vdsm"), "tune --length 143s --domains 2 --verbose", 0);
+    check(&text, &["no_path_retry 24 is above 23", "no_path_retry 40 is above 33"], &[]);
+}
+
 mod on_request {
     use super::*;
 

@@ -115,6 +115,18 @@ impl Danger {
         let today = Setting { watchdog: answer.watchdog_today.min(chosen.watchdog), ..answer.today() };
         let (old, new) = (today.io_timeout, chosen.io_timeout);
         let fitting = |setting: &Setting| setting.fitting_retries(answer.queue());
+        if waits_too_long_anyway(&today, answer.queue()) {
+            let headline = format!(
+                "No value of no_path_retry is safe with io_timeout {old} and a watchdog timeout of {} s",
+                today.watchdog
+            );
+            let text = format!(
+                "Even without retries, I/O can wait for {} s, so the watchdog can reset a host that loses its storage. \
+                 Raise the io_timeout or the watchdog timeout, and then check no_path_retry again.",
+                answer.queue().longest(0)
+            );
+            return Some(Danger { headline, text });
+        }
         let (headline, setting) = match (own.fits(&today, answer.queue()), own.fits(&chosen, answer.queue())) {
             (true, true) => return None,
             (true, false) => {

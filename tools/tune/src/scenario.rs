@@ -91,7 +91,8 @@ impl Trial {
     }
 
     /// Returns the length of the outage as a host may see it, in seconds.
-    pub(crate) fn seen(&self) -> f64 {
+    #[doc(hidden)]
+    pub fn seen(&self) -> f64 {
         self.seconds + self.statement.map_or(0.0, |stated| stated.reconnect_seconds(self.seconds))
     }
 
