@@ -7,6 +7,7 @@ use lease_core::printable::shown;
 use model::harm::{Killer, RunHarm};
 use model::history::Property;
 use model::holders::Protected;
+use scenarios::moments::is_cut;
 use scenarios::{Scenario, Toll, Wait, Waits};
 use serde::{Deserialize, Serialize};
 use text::number::{counted, grouped};
@@ -128,14 +129,15 @@ impl HarmIn {
     }
 
     /// Returns the title and the cell of each figure of a table, with its limit. A cell is empty if a figure that most
-    /// tables lack is zero.
-    pub fn cells(&self, scenario: &Scenario) -> [(&'static str, String); 7] {
+    /// tables lack is zero. Only the longest downtime includes the `further` runs, such as hard cases.
+    pub fn cells(&self, scenario: &Scenario, further: Toll) -> [(&'static str, String); 7] {
         let forbidden = scenario.forbidden();
         let count = |number: u64, is_limited: bool| grouped(number) + if is_limited { " (limit 0)" } else { "" };
         let rare = |number: u64, is_limited: bool| {
             if number > 0 || is_limited { count(number, is_limited) } else { String::new() }
         };
-        let (longest, is_unfinished) = (self.longest_seconds(), self.stays_down());
+        let longest = self.longest_seconds().max(further.downtime_micros as f64 / 1e6);
+        let is_unfinished = self.stays_down() || further.stays_down;
         let limit = forbidden.downtime_micros_max.map_or(String::new(), |it| format!(" (limit {} s)", it as f64 / 1e6));
         // A limit that only some hosts have does not fit beside a sum over all.
         let failed_writes = match forbidden.failed_write && !forbidden.failed_writes_allowed_on.is_empty() {
@@ -329,7 +331,7 @@ pub fn how_to_forbid<'a>(all: impl IntoIterator<Item = (&'a HarmIn, &'a Scenario
     let hints = all.into_iter().filter_map(|(harm, scenario)| {
         let forbidden = scenario.forbidden();
         let never = [
-            ("kill", !forbidden.kill && harm.kills() > 0),
+            ("kill", !forbidden.kill && !wants_kill(scenario) && harm.kills() > 0),
             ("reset", !forbidden.reset && harm.resets > 0),
             ("failed-write", !forbidden.failed_write && harm.failed_writes() > 0 && harm.kills() + harm.resets == 0),
         ];
@@ -341,6 +343,12 @@ pub fn how_to_forbid<'a>(all: impl IntoIterator<Item = (&'a HarmIn, &'a Scenario
         true => crate::tested::with_files(hints),
         false => hints.take(1).map(|(_, hint)| hint + "\n").collect(),
     }
+}
+
+/// Whether a file is about a failover without a reset, which begins with a kill. It then cuts off only single hosts.
+fn wants_kill(scenario: &Scenario) -> bool {
+    let cuts = scenario.script.iter().filter(|event| is_cut(&event.command)).collect::<Vec<_>>();
+    scenario.forbidden().reset && !cuts.is_empty() && cuts.iter().all(|cut| cut.host.is_some())
 }
 
 /// Says what has not happened in runs that did harm and broke no rule.

@@ -172,13 +172,20 @@ impl Fate {
         let violated = violation.map(|(property, symptom)| Damage::of(property, symptom));
         let limits = scenario.forbidden();
         let forbidden = match of_runs {
-            Damage::SplitBrain => Some(of_runs),
+            // The file accepts that one, so it fails for something else.
+            Damage::SplitBrain => violated.or(Some(of_runs)),
             Damage::Reset if limits.reset => violated.max(Some(of_runs)),
             Damage::Kill if limits.kill && limits.kills_allowed_on.is_empty() => violated.max(Some(of_runs)),
             _ => violated,
         };
         let worst = of_runs.max(forbidden.unwrap_or(Damage::None));
         Fate { passes: false, worst, forbidden, downtime_seconds: (!toll.stays_down).then_some(seconds), margin: None }
+    }
+
+    /// Returns the fate without its split brain, if the file accepts that and fails for lesser harm.
+    pub fn beside_split_brain(self) -> Option<Fate> {
+        let forbidden = self.forbidden?;
+        (self.worst == Damage::SplitBrain && forbidden != self.worst).then_some(Fate { worst: forbidden, ..self })
     }
 
     /// Names the damage and the downtime in a few words.
@@ -237,7 +244,10 @@ pub fn sort(failures: &mut [Failure]) {
 pub fn table(failures: &[Failure]) -> String {
     let cell = |fate: Fate| match (fate.passes, fate.forbidden) {
         (true, _) => fate.words(),
-        (false, Some(_)) => format!("FAILS: {}", fate.words()),
+        (false, Some(_)) => match fate.beside_split_brain() {
+            Some(forbidden) => format!("FAILS: {}; also split brain", forbidden.words()),
+            None => format!("FAILS: {}", fate.words()),
+        },
         (false, None) => "FAILS: not tested".to_owned(),
     };
     let row = |it: &Failure| {

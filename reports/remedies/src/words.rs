@@ -93,7 +93,7 @@ impl Remedies {
             let needs = self.weak_points.first().map_or(String::new(), |it| format!("; {} needs a fix", it.program()));
             let mut text = format!("leaselab knows no setting that prevents this{needs}.");
             if let [only] = &self.weak_points[..] {
-                text += &format!(" `--with {}` simulates it.", only.behaviour);
+                text += &format!(" `--with {}` simulates that fix.", only.behaviour);
             }
             if self.weak_points().iter().any(is_provoked_by_late_writes) {
                 text += " Late writes can trigger the bug, so repair slow or failing storage paths.";

@@ -68,7 +68,7 @@ pub(super) fn print(
             ),
             ("split brains", split_brains(check, checked, only)),
         ];
-        own.into_iter().chain(check.harm.cells(check.scenario)).collect::<Vec<_>>()
+        own.into_iter().chain(check.harm.cells(check.scenario, check.further_toll)).collect::<Vec<_>>()
     };
     let rows = files.iter().map(cells).collect::<Vec<_>>();
     let used =
@@ -91,7 +91,7 @@ pub(super) fn print(
     }
     if titles.iter().any(|title| title == "lost leases ") {
         text +=
-            "In the runs with lost leases, a host could not renew and gave its leases up. Nothing there was killed.\n";
+            "In the runs with lost leases, a host could not renew and gave its leases up, but nothing was killed.\n";
     }
     screen.prose(&(text + &how_to_forbid(passed.map(|check| (&check.harm, check.scenario)), has_several)))
 }

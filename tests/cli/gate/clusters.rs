@@ -91,6 +91,11 @@ fn a_warning_stands_once_with_its_files() {
     assert_eq!(text.matches("I/O waits so long").count(), 1, "{text}");
     assert_has(&text, &["array, paths: Warning: I/O waits so long"]);
     let text = run(&folder, "gate two-files --seeds 1 --set no_path_retry=24", 0);
+    assert!(!text.contains("To fail for such harm"), "{text}");
+    // A longer io_timeout can spare the VMs an outage of all hosts.
+    edit(&folder.join("two-files/paths.toml"), "host = \"A\"\n", "");
+    edit(&folder.join("two-files/paths.toml"), "max_downtime = \"240s\"", "");
+    let text = run(&folder, "gate two-files --seeds 1 --set no_path_retry=24", 0);
     assert!(text.contains("\npaths: To fail for such harm, add [\"kill\"]"), "{text}");
 }
 

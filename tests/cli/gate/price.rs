@@ -182,15 +182,23 @@ fn an_accepted_split_brain_stays_in_the_table() {
     let row = remedy["failures"].as_array().unwrap().iter().find(|it| it["scenario"] == "storage-lost").unwrap();
     assert_eq!((&row["today"]["passes"], &row["today"]["worst"]), (&true.into(), &"split-brain".into()), "{text}");
     assert_has(&page, &["Two hosts can write to its disk, which its file accepts"]);
+
+    edit(&folder.join("leases/storage-lost.toml"), "never = [", "never = [\"failed-write\", ");
+    let (text, remedy, page) = red(&folder);
+    assert_has(&text, &["FAILS: I/O errors", "; also split brain"]);
+    assert!(page.contains("can also write to its disk") && !page.contains("write to one disk"), "{page}");
+    let row = remedy["failures"].as_array().unwrap().iter().find(|it| it["scenario"] == "storage-lost").unwrap();
+    assert_eq!((&row["today"]["passes"], &row["today"]["worst"]), (&false.into(), &"split-brain".into()), "{text}");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_limit_at_the_longest_downtime_of_the_report_holds() {
     let folder = cluster("longest", "ovirt");
-    run(&folder, "gate leases/host-dies.toml --quick --report pages", 0);
+    let text = run(&folder, "gate leases/host-dies.toml --quick --report pages", 0);
     let page = body(&folder);
     let seconds = page.split_once("The longest downtime is ").unwrap().1.split(' ').next().unwrap();
+    assert_has(&text, &[&format!(" {seconds} s (limit 300 s)")]);
     edit(&folder.join("leases/cluster.toml"), "300s", &format!("{}s", seconds.parse::<u64>().unwrap() + 1));
     run(&folder, "gate leases/host-dies.toml --quick --no-remedy", 0);
 }

@@ -41,7 +41,7 @@ impl Decision<'_> {
             };
         };
         let failing = self.count(|it| !it.today.passes);
-        let has_split_brain = self.count(|it| !it.today.passes && it.today.worst == Damage::SplitBrain) > 0;
+        let has_split_brain = self.count(|it| !it.today.passes && it.today.forbidden == Some(Damage::SplitBrain)) > 0;
         let today = match (failing, all) {
             (1, _) if has_split_brain => "Two hosts can write to one disk today".to_owned(),
             _ if has_split_brain => {
@@ -100,6 +100,9 @@ impl Decision<'_> {
 }
 
 pub(super) fn fate_words(fate: Fate) -> String {
+    if let Some(forbidden) = fate.beside_split_brain() {
+        return format!("{}. Two hosts can also write to its disk, which its file accepts", fate_words(forbidden));
+    }
     let down = fate.downtime_seconds.map_or("stays down".to_owned(), |seconds| format!("down for {seconds} s"));
     let rest = match fate.worst {
         Damage::Stall => format!("waits {} s, then goes on", fate.downtime_seconds.unwrap_or_default()),

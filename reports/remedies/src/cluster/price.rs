@@ -29,7 +29,28 @@ fn toll_past_limits(experiment: &Experiment<'_>, probe: Option<Probe>, gate: &Re
     if let Some(Probe::OfGate(run)) = probe {
         all.extend(longer.with_case(run, gate.runner, |case, _| toll(case)));
     }
-    all.into_iter().fold(Toll::default(), Toll::and)
+    let has_split_brain = shows_accepted_split_brain(experiment, gate);
+    Toll { has_split_brain, ..all.into_iter().fold(Toll::default(), Toll::and) }
+}
+
+/// Whether a split brain that the file accepts shows in its stated seed, or in one of the gate.
+fn shows_accepted_split_brain(experiment: &Experiment<'_>, gate: &RedGate<'_>) -> bool {
+    let may_go_on = gate.runner.may_go_on;
+    let witnesses = experiment.scenario().expected(experiment.profile()).witnesses();
+    for witness in witnesses.iter().filter(|witness| witness.property.rule().is_split_brain) {
+        let violates = |mut case: Case<'_>| {
+            case.wanted = Some(witness.property);
+            let report = RunRequest::of(&case).go_on(|_| may_go_on()).run();
+            Some(report.outcome.verdict.property().and_then(Property::from_id) == Some(witness.property))
+        };
+        let stated = witness.seed.map(|seed| seed..seed.saturating_add(1));
+        for seeds in stated.into_iter().chain([(gate.seeds)(experiment)]) {
+            if experiment.sample(RunKind::Plain, seeds, gate.runner, violates).contains(&true) {
+                return true;
+            }
+        }
+    }
+    false
 }
 
 /// Adds the values that a key has anywhere in a table.
