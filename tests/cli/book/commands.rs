@@ -12,7 +12,7 @@ const QUICK_PAGES: [&str; 2] = ["README.md", "docs/start/install.md"];
 const SCHEDULER_FILES: [&str; 2] = ["docs/examples/shards-on-github.yml", "docs/examples/shards-on-kubernetes.yml"];
 
 /// The beginnings of commands that are not run, with the reason. Their options are still checked.
-const EXCEPTIONS: [(&str, &str); 12] = [
+const EXCEPTIONS: [(&str, &str); 13] = [
     ("compare-daemon --seeds 0..5000", "takes minutes; tests/interop runs a sample"),
     ("confirm --all", "takes minutes"),
     ("gate --quick", "other tests run the quick gate of the catalogue"),
@@ -21,6 +21,7 @@ const EXCEPTIONS: [(&str, &str); 12] = [
     ("doctor --tls", "needs a server"),
     ("list --markdown", "tests/cli/book/documents.rs compares these pages"),
     ("mutants --campaigns", "takes minutes; .ci/run runs one campaign"),
+    ("scenario import kvm1", "needs the hosts' files; tests/cli/scenario/real_files.rs imports recorded ones"),
     ("simulate swarm --seeds 0..100000", "needs a scheduler"),
     ("simulate swarm --budget 1h", "needs a scheduler"),
     ("merge part-*/", "needs the artifacts of a workflow"),
