@@ -91,7 +91,7 @@ pub(crate) struct Arguments {
 
 fn help_of_set() -> String {
     format!(
-        "One configuration to compare. The keys are {}, and those of the manager. leases is classic or caw, lvm is the \
+        "One configuration to compare. The keys are {}, outage, outage_delay, and those of the manager. sanlock-timeout means io_timeout, leases is classic or caw, lvm is the \
          release of LVM, and lock_args a list such as persist,notimeout, or default. For faults: latency, sector, mix, \
          or the name of a fault with its rate, as in torn=10 or power-loss=2min. Repeat the option for each \
          configuration. A single one is compared with the unchanged scenario",

@@ -2,6 +2,7 @@
 //! root and installs nothing.
 
 use crate::{Watch, about};
+use scenarios::{ProfileName, Scenario};
 use serde::{Deserialize, Serialize};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -28,6 +29,11 @@ pub enum Suite {
 impl Suite {
     /// All suites.
     pub const ALL: [Suite; 2] = [Suite::Debian12, Suite::Unstable];
+
+    /// Returns the one with the release of sanlock that a scenario is about.
+    pub fn of(scenario: &Scenario) -> Suite {
+        if scenario.sanlock_profile() == ProfileName::Sanlock51 { Suite::Unstable } else { Suite::Debian12 }
+    }
 
     /// Returns the name for the command line and for folders.
     pub const fn name(self) -> &'static str {

@@ -29,7 +29,7 @@ pub(crate) struct Arguments {
     /// takes as long as the scenario, and needs QEMU
     #[arg(long, conflicts_with_all = ["property", "all", "search", "sanlock", "export", "trace", "report"])]
     pub(crate) cluster: bool,
-    /// The release of Debian whose packages the hosts run; by default unstable if the scenario needs sanlock 5, and
+    /// The release of Debian whose packages the hosts run; by default unstable if the scenario names or needs sanlock 5, and
     /// otherwise debian-12
     #[arg(long, value_name = "SUITE", requires = "cluster", value_parser = PossibleValuesParser::new(Suite::ALL.map(Suite::name)).map(suite_named))]
     suite: Option<Suite>,
@@ -57,7 +57,7 @@ pub(super) fn run(all: &super::Arguments, screen: &mut Screen) -> Result<u8, Mis
     outputs.as_deref().map_or(Ok(()), super::expect_unoccupied)?;
     let json = Destination::of(all.json.as_deref(), Content::Json, all.force)?;
     Image::check_programs().map_err(Misuse::new)?;
-    let suite = suite.unwrap_or(if scenario.needs_sanlock_5() { Suite::Unstable } else { Suite::Debian12 });
+    let suite = suite.unwrap_or_else(|| Suite::of(&scenario));
 
     interrupt::listen();
     let progress = Progress::of_steps(screen.is_quiet);

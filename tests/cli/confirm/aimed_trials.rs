@@ -1,8 +1,8 @@
 //! Tests the aims, margins and failovers of `confirm --cluster`, on the simulator's side of a trial and on records.
 
-use super::real_cluster::{compared, record_named, scenario_named, trial_of};
-use crate::support::{assert_misuse, folder, leaselab_in, width};
-use cluster::{Limit, Trial};
+use super::real_cluster::{compared, record_named, records, scenario_named, trial_of};
+use crate::support::{assert_has, assert_misuse, folder, leaselab_in, read, root, width};
+use cluster::{Limit, Suite, Trial};
 use harness::internal::input::selection::load_file;
 use scenarios::Scenario;
 use serde_json::{Value, json};
@@ -202,4 +202,25 @@ fn another_host_takes_the_lease_of_a_vm_within_its_downtime() {
         let (forbidden, margins) = judged(name, Limit::MaxDowntime);
         assert!(forbidden.is_empty() && matches!(margins[..], [Some(100..=170)]), "{name}: {forbidden:?}, {margins:?}");
     }
+}
+
+#[test]
+fn the_hosts_run_the_release_of_sanlock_that_the_file_names() {
+    assert_eq!(Suite::of(&scenario_named("drawn-5-outage")), Suite::Unstable);
+    assert_eq!(Suite::of(&scenario_named("drawn-1-outage")), Suite::Debian12);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_drawn_clusters_keep_their_limits_with_the_margins_that_the_manual_states() {
+    let drawn = records().into_iter().filter(|(_, record)| record.scenario.starts_with("drawn-"));
+    let mut margins = Vec::new();
+    for (file, record) in drawn {
+        let comparison = compared(&trial_of(&record), &record, 1);
+        assert_eq!(comparison.forbidden, [""; 0], "{}", file.display());
+        margins.extend(comparison.margins);
+    }
+    let least = |limit| margins.iter().filter(|it| it.before == limit).filter_map(|it| it.seconds).min().expect("one");
+    let words = format!("{} s before a kill, and {} s before a reset", least(Limit::Kill), least(Limit::Reset));
+    assert_has(&read(&root().join("docs/concepts/trust.md")), &[&words]);
 }

@@ -25,7 +25,7 @@ fn files_in(folder: &Path) -> Vec<PathBuf> {
     files
 }
 
-fn records() -> Vec<(PathBuf, Record)> {
+pub(super) fn records() -> Vec<(PathBuf, Record)> {
     let folders = files_in(&root().join("real/cluster/records")).into_iter().filter(|path| path.is_dir());
     let files = folders.flat_map(|it| files_in(&it)).filter(|path| path.extension().is_some_and(|it| it == "json"));
     files.map(|file| (file.clone(), serde_json::from_value(json(&file)).expect("it is a record"))).collect()

@@ -122,7 +122,7 @@ pub static KILL_COMMAND: Procedure = Procedure {
         after its success does lvmlockd drop the locks. In a group with the option `notimeout`, sanlock does not \
         run it.",
     releases: &[12..=u32::MAX],
-    tried: &["2.03.16", "2.03.31", "2.03.42"],
+    tried: &["2.03.16", "2.03.31", "2.03.40", "2.03.42"],
     is_for_all_hosts: false,
     concerns_all_groups: false,
     scenario: Some("lvm-storage-lost-kill-command"),
