@@ -10,6 +10,15 @@ use regex_syntax::hir::{Class, Hir, HirKind};
 
 /// Whether a pattern matches a name. A pattern that is not a valid regular expression matches only itself.
 pub(super) fn matches(pattern: &str, name: &str) -> bool {
+    // Most patterns of multipath's tables are plain words, and each array is looked up in all of them.
+    let word = pattern.strip_prefix('^').unwrap_or(pattern);
+    if !word.bytes().all(|byte| byte.is_ascii_alphanumeric() || b" -_".contains(&byte)) {
+        return matches_as_regex(pattern, name);
+    }
+    pattern == name || if pattern.starts_with('^') { name.starts_with(word) } else { name.contains(word) }
+}
+
+fn matches_as_regex(pattern: &str, name: &str) -> bool {
     let regex = RegexBuilder::new(pattern).unicode(false).build();
     pattern == name || regex.is_ok_and(|regex| regex.is_match(name.as_bytes()))
 }
@@ -77,6 +86,16 @@ mod tests {
         {
             assert_eq!(example(pattern), name);
             assert!(matches(pattern, name), "{pattern}");
+        }
+    }
+
+    #[test]
+    fn a_plain_word_matches_as_its_regular_expression_does() {
+        let texts = ["", "^", "LUN", "^LUN", "LUN C-Mode", "A LUN", "lun", "^^LUN", "LUN$", "L.N", "A_1"];
+        for pattern in texts {
+            for name in texts {
+                assert_eq!(matches(pattern, name), matches_as_regex(pattern, name), "{pattern} and {name}");
+            }
         }
     }
 
