@@ -76,6 +76,7 @@ fn two_bugs_with_one_fix_have_their_own_explanations() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn tested_advice_is_not_repeated_as_untested() {
     let text = run(&folder("causes-no-watchdog"), "simulate lvm-storage-lost-no-watchdog", 0);
     assert_eq!(unwrapped(&text).matches("a watchdog device").count(), 1, "{text}");

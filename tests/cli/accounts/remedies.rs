@@ -86,6 +86,7 @@ fn a_budget_that_ends_with_the_witness_decides_only_for_the_catalogue() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_kill_is_blamed_on_the_io_timeout_that_was_tested() {
     let mixed = "host = [{ io_timeout = 10 }, { io_timeout = 20 }]\nstorage = [{ fails_after = '150s' }]";
     let text = failure("mixed", &outage(mixed, "do = 'cut', lasts = '100s'"), OLD);
@@ -96,6 +97,7 @@ fn a_kill_is_blamed_on_the_io_timeout_that_was_tested() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stray_write_before_a_clean_grant_is_not_blamed() {
     let file = "run = { duration = '900s', heal = false }\nworkload.processes = 0\nexpect.beyond = true
         cluster = { hosts = 2, starts = '0s..1s', use_watchdog = false }

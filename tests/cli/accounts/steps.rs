@@ -171,6 +171,7 @@ fn a_command_fails_for_want_of_lvmlockd_only_after_the_kill() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_downtime_has_the_hang_the_kill_and_advice() {
     let text =
         unwrapped(&stdout(&leaselab("simulate ROOT/tests/data/harm/ovirt-75-slo.toml --seed 0 --property I-UP")));

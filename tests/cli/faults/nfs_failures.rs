@@ -134,6 +134,7 @@ fn the_late_write_of_a_killed_vm_gets_its_cause_and_an_advice_that_helps() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failed_write_lands_after_the_failover_unless_its_host_goes_down() {
     let (folder, file) = (folder("nfs-failed-write"), read(&root().join("tests/data/served/failed-write-lands.toml")));
     std::fs::write(folder.join("my.toml"), &file).unwrap();

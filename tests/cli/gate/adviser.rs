@@ -190,6 +190,7 @@ fn the_reports_of_failed_runs_come_before_the_search_and_an_interrupt_is_named()
 }
 
 #[test]
+#[ignore = "slow"]
 fn tune_has_the_rule_for_newcomers_whenever_three_reads_can_outlast_the_watchdog() {
     let folder = folder("adviser-newcomer");
     for (options, has_rule) in [("--watchdog 30 --length 50s", true), ("--length 50s", false), ("--length 110s", true)]

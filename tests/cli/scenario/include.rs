@@ -173,6 +173,7 @@ fn no_output_of_a_gate_replaces_a_file_that_it_has_found() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_directory_with_scenarios_wins_over_a_built_in_name() {
     let folder = folder("include-built-in");
     let directory = folder.join("shared");

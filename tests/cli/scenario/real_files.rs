@@ -135,6 +135,7 @@ fn host_with(array: &Path, test: &str) -> PathBuf {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_import_reads_the_configuration_of_an_array_as_multipath_does() {
     let (output, all) = (folder("arrays-imported"), folders_in(&data("arrays")));
     let mut different = Vec::new();

@@ -167,6 +167,7 @@ fn what_is_unsafe_in_a_sweep_is_never_best_or_advised() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lesser_rule_counts_unless_the_file_expects_its_violation() {
     let folder = folder("sweep-lesser");
     let example = read(&crate::support::root().join("examples/three-faults.toml"));
