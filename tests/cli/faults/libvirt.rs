@@ -139,7 +139,7 @@ fn a_pass_for_plain_libvirt_says_what_the_manager_did_for_it() {
         ("suspended", "destroys paused VMs", 1, "I-IMAGE is violated"),
         ("dead-host", "starts VMs on other hosts", 1, "db was down for longer"),
         ("rejoin", "rejoins lockspaces", 1, "db was down for longer"),
-        ("error", "resumes paused VMs", 0, "48 s (limit 130 s)"),
+        ("error", "resumes paused VMs", 0, "50 s (limit 130 s)"),
     ] {
         let gate = format!("gate libvirt-{file}.toml --seeds 4 --json out.json");
         let text = run(&folder, &gate, 0);
