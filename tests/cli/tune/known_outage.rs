@@ -6,6 +6,7 @@ use reports::account::harm;
 use scenarios::{Case, Scenario};
 use serde_json::Value;
 use tune::answer::{Current, Outages, answer};
+use tune::formulas::MARGIN;
 use tune::length::Length;
 use tune::scenario::Trial;
 use tune::simulated::simulated;
@@ -25,22 +26,29 @@ fn trial(seconds: f64, current: u32, is_for_lvm: bool) -> Trial {
     Trial::of(&answer, &outages, None).expect("the limit is not reached")
 }
 
-/// Checks that the advice keeps the lease at 1,000 random moments, and that one second less loses it at some moment.
+/// Checks that the advice keeps the lease at 1,000 random moments, even if the outage is `MARGIN` - 1 s longer (sanlock
+/// counts whole seconds). With an io_timeout of one second less, an outage that is `MARGIN` longer must do harm.
 fn check_advice(seconds: u32) {
     let seconds = f64::from(seconds);
     let (advised, _) = trial(seconds, 10, false).advised;
-    let lost = simulated(&advised, &Length::Between { low: seconds, high: seconds }, 0..1_000, 1).expect("it runs");
-    assert_eq!(lost.share, 0.0, "{seconds} s");
+    for length in [seconds, seconds + MARGIN - 1.0] {
+        let lost = simulated(&advised, &Length::Between { low: length, high: length }, 0..1_000, 1).expect("it runs");
+        assert_eq!(lost.share, 0.0, "{length} s with the advice for {seconds} s");
+    }
+    let scenario_of =
+        |trial: &Trial| Scenario::parse("outage", "outage.toml", &trial.text_of_outage()).expect("it is well-formed");
     for is_for_lvm in [false, true] {
-        let trial = trial(seconds, (advised.io_timeout as u32 - 1).max(10), is_for_lvm);
-        let scenario = Scenario::parse("outage", "outage.toml", &trial.text_of_outage()).expect("it is well-formed");
+        let mut trial = trial(seconds, (advised.io_timeout as u32 - 1).max(10), is_for_lvm);
+        let scenario = scenario_of(&trial);
         let is_harmed = |scenario: &Scenario, seed| {
             let harm = harm(Case::new(scenario, scenario.sanlock_profile(), seed), &|| true).expect("it ends");
             !harm.details.kills.is_empty() || harm.resets + harm.paused > 0
         };
         assert!(!(0..10).any(|seed| is_harmed(&scenario, seed)), "{trial:?}");
         if trial.today != trial.advised {
-            let less = scenario.with_settings(&trial.choices()[0].parse().expect("settings")).expect("they fit");
+            trial.seconds += MARGIN;
+            let less =
+                scenario_of(&trial).with_settings(&trial.choices()[0].parse().expect("settings")).expect("they fit");
             assert!((0..1_000).any(|seed| is_harmed(&less, seed)), "{trial:?}");
         }
     }
@@ -48,7 +56,7 @@ fn check_advice(seconds: u32) {
 
 #[test]
 #[ignore = "slow"]
-fn the_advice_survives_and_one_second_less_does_not() {
+fn the_advice_keeps_the_margin_and_one_second_less_does_not() {
     depth(&[59][..], &[20, 58, 59, 75, 120, 202, 299, 300]).iter().copied().for_each(check_advice);
 }
 
