@@ -42,6 +42,7 @@ pub const OF_AN_OUTAGE: &[&str] = &[
     "io-timeout",
     "io-timeout-write",
     "io-error",
+    "io-outstanding",
     "paths-none",
     "recovery-mode",
     "queueing-off",

@@ -1,6 +1,7 @@
 //! Compares what `doctor` says about the outputs at the end of each recorded run of the cluster with what happened in
 //! that run. The expectations come from the record and from the hosts' sanlock.log.
 
+use crate::explain::messages::answer;
 use crate::support::{folder, json, leaselab_in, printed, read, root, sample, shell, stdout};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -129,13 +130,34 @@ fn check_run(name: &str) {
     }
 }
 
+fn names_of_runs() -> Vec<String> {
+    let all = printed(&shell(&records(), "ls */*.tar.xz"));
+    let names = all.lines().filter_map(|line| line.strip_suffix(".tar.xz")).map(str::to_owned).collect::<Vec<_>>();
+    assert!(names.len() > 70, "{all}");
+    names
+}
+
 #[test]
 #[ignore = "slow"]
 fn doctor_agrees_with_the_end_of_each_recorded_run() {
-    let all = printed(&shell(&records(), "ls */*.tar.xz"));
-    let names = all.lines().filter_map(|line| line.strip_suffix(".tar.xz")).collect::<Vec<_>>();
-    assert!(names.len() > 70, "{all}");
-    for name in sample(names.into_iter().filter(|name| !PINNED.contains(name)), 14).chain(PINNED) {
+    let names = names_of_runs();
+    for name in sample(names.iter().map(String::as_str).filter(|name| !PINNED.contains(name)), 14).chain(PINNED) {
         check_run(name);
     }
+}
+
+/// The hosts of an aimed trial log sanlock's debug messages, too.
+#[test]
+#[ignore = "slow"]
+fn each_line_that_sanlock_has_logged_in_a_recorded_run_is_known() {
+    let mut unknown = Vec::new();
+    for name in sample(names_of_runs().into_iter(), 14).chain(["debian-12/failover-by-hand".to_owned()]) {
+        let answer = answer(&stdout(&shell(&unpacked(&name, "doctor-recorded-lines"), "cat */*.sanlock.log")));
+        assert!(!answer.explanations.is_empty(), "{name}");
+        let half_known = answer.explanations.into_iter().filter(|message| message.id == "unknown-ending");
+        for line in half_known.map(|message| message.line).chain(answer.unknown.first) {
+            unknown.push(format!("{name}: {line}"));
+        }
+    }
+    assert!(unknown.is_empty(), "{unknown:#?}");
 }

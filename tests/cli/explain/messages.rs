@@ -333,6 +333,23 @@ fn lines_about_a_refused_join_or_release_and_about_the_watchdog_device_are_known
 }
 
 #[test]
+fn debug_lines_that_show_trouble_are_not_called_steps() {
+    for (line, id, severity) in [
+        ("hosted-e close_task_aio destroyed 1 incomplete ops", "io-outstanding", Severity::Problem),
+        ("s1:r3 paxos_acquire no lockspace info LS", "acquire-without-lockspace", Severity::Problem),
+        ("s1:r3 acquire conflict sh from host 1 1 DEAD_EXT - 0,0,1", "shared-dead", Severity::Problem),
+        ("lockspace_set_host_dead_ext lvm_vg0 host 1 1", "host-declared-dead", Severity::Problem),
+        ("s1:r3 paxos_acquire owner 1 1 88 no wait", "owner-not-waited-for", Severity::Routine),
+        ("s2:r2 paxos_acquire owner 1 1 79 delta 1 1 115 dead 336-139>196", "owner-expired", Severity::Routine),
+        ("lvm_vg0 RD 1M at 0 done 185277", "read-ended", Severity::Routine),
+        ("s1 renewed 228 delta_length 1 interval 150", "renewed", Severity::Routine),
+    ] {
+        let found = answer(&logged(&[line])).explanations;
+        assert_eq!(found.iter().map(|message| (message.id, message.severity)).collect::<Vec<_>>(), [(id, severity)]);
+    }
+}
+
+#[test]
 fn the_terms_of_a_red_gate_are_known() {
     for term in ["remedy", "hazard", "hard case", "lesser violation", "blind spot", "include", "conflict", "margin"] {
         assert!(crate::support::leaselab(&["explain", term]).status.success(), "{term}");

@@ -131,6 +131,12 @@ pub(super) static DAEMON: &[Entry] = &[
     .advice("The storage is slow at times. Give `leaselab tune` the logs of all hosts before it gets worse.")
     .with_links(&[See::Tune]),
     log(
+        "renewed",
+        &["renewed {last#} delta_length {took#} interval {gap#}"],
+        "The host has renewed its lease in {space}. That took {took} s, and came {gap} s after the last renewal; \
+         about {2N} is usual.",
+    ),
+    log(
         "renewal-steps",
         &[
             "delta_renew begin reap",
@@ -307,11 +313,18 @@ pub(super) static DAEMON: &[Entry] = &[
             "delta_acquire {word} owner {word} free {word} our_product_uuid {word} delay other_io_timeout {n#} | \
              flag_nodelay {n#}",
             "delta_local_copy_read open error 2 {path}",
+            "delta_local_copy_write open error 2",
+            "set_lockspace_max_sectors_kb hw_kb {n#} setting {n#}",
+            "set_lockspace_max_sectors_kb keep current {n#} for set {n#}",
+            "delta leader caw {n#} sector_size {n#} align_size {n#}",
+            "disk {word} offset {n#} is caw_dev {word} offset {n#} path {word} fd {n#}",
             "delta_acquire write {n#} {n#} {n#} {word}",
             "delta_acquire delta_short_delay {n#}",
             "delta_caw_acquire begin {word}",
             "delta_caw_acquire fast reacquire",
             "delta_caw_acquire write {n#} {n#} {n#} {word}",
+            "delta_caw_acquire read magic {word} version {word} flags {word} owner {n#} {n#} {n#}",
+            "delta_caw_acquire write owner {n#} {n#} {n#} {word}",
             "delta_caw_acquire delta_short_delay {n#}",
         ],
         "The host is joining {space}; this is one of the steps.",

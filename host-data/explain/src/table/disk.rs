@@ -158,4 +158,22 @@ pub(super) static DISK: &[Entry] = &[
         "The storage has answered an I/O that had timed out: it works again, at least for a moment.",
     )
     .with_links(&[See::Tune]),
+    log(
+        "io-outstanding",
+        &[
+            "{task} close_task_aio {n#} {io} busy",
+            "{task} close_task_aio destroy {n#} incomplete ops",
+            "{task} close_task_aio destroyed {n#} incomplete ops",
+        ],
+        "The host leaves a lockspace, and the storage has still not answered some of its I/O.",
+    )
+    .problem()
+    .next("sanlock waits for that I/O for a while, and then gives it up.")
+    .advice(STORAGE),
+    log(
+        "read-ended",
+        &["RD {size} at {n#} done {took#}"],
+        "A read has ended after {took} ms. This line does not say whether it has succeeded.",
+    ),
+    log("io-steps", &["worker{n#} created areabuf {word} size {n#} {n#}"], "sanlock prepares a buffer for its I/O."),
 ];

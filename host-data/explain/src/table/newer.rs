@@ -16,6 +16,7 @@ pub(super) static NEWER: &[Entry] = &[
         &[
             "host {id#} {generation#} {time#} is dead (ext)",
             "set_host {id#} {generation#} DEAD_EXT",
+            "lockspace_set_host_dead_ext {ls} host {id#} {generation#}",
             "paxos_acquire owner {id#} {generation#} {time#} delta {a#} {b#} {c#} host_status is dead_ext",
             "paxos_acquire owner {id#} {generation#} {time#} delta {a#} {b#} {c#} read flag dead_ext",
             "paxos_acquire owner {id#} {generation#} {time#} delta {a#} {b#} {c#} is dead_ext | {what*}",
