@@ -58,6 +58,20 @@ pub const OF_AN_OUTAGE: &[&str] = &[
 /// The messages that prove that a host has lost a lockspace.
 #[doc(hidden)]
 pub const OF_A_LOSS: &[&str] = &["lease-lost", "lease-corrupt", "watchdog-failed", "lvm-kill", "lvm-storage"];
+/// The messages whose trouble is over when the host has renewed its leases. Only a debug line says that it has.
+const ENDED_BY_A_RENEWAL: [&str; 11] = [
+    "lease-late-no-timeout",
+    "lease-warning",
+    "renewal-error",
+    "renewal-without-slots",
+    "renewal-read-timeout",
+    "renewal-read-error",
+    "renewal-write-error",
+    "renewal-slow",
+    "io-timeout",
+    "io-timeout-write",
+    "io-error",
+];
 /// Further messages whose trouble is over when the host has joined again.
 const ENDED_BY_A_JOIN: [&str; 6] =
     ["lease-corrupt", "renewal-damaged", "kill-stuck", "watchdog-unfed", "lockspace-used", "orphans-block"];
@@ -74,6 +88,8 @@ const REPRIEVES: [&str; 5] = ["all-gone", "watchdog-reopened", "lvm-dropped", "k
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 #[non_exhaustive]
 pub enum Sequel {
+    /// The host has renewed each lease that was late, and has lost none.
+    Renewed,
     /// The host has joined the lockspaces again that it had lost.
     Rejoined,
     /// The host has booted.
@@ -84,6 +100,7 @@ impl Sequel {
     /// Says it in a sentence.
     pub fn sentence(self) -> &'static str {
         match self {
+            Sequel::Renewed => "That is over: the host has renewed its leases since.",
             Sequel::Rejoined => "That is over: the host has joined again since.",
             Sequel::Booted => "That is over: the host has booted again since.",
         }
@@ -117,6 +134,9 @@ fn elapsed(from: u32, to: u32) -> u64 {
 pub(crate) struct Course {
     booted: u64,
     rejoined: u64,
+    renewed: u64,
+    /// The tags of the lockspaces that have had trouble since their last renewal.
+    late: BTreeSet<String>,
     /// The time of day and the uptime in sanlock's last line of this boot.
     clocks: Option<(Option<u32>, u64)>,
     alarm: Option<Mark>,
@@ -157,6 +177,7 @@ impl Course {
     pub(crate) fn boot(&mut self, at: Mark) -> bool {
         (self.booted, self.first_start, self.clocks, self.disarmed) = (at.line, 0, None, None);
         self.joining.clear();
+        self.late.clear();
         self.alarm.take().is_some_and(|alarm| at.follows(alarm, RESET_TO_BOOT_MAX))
     }
 
@@ -172,6 +193,7 @@ impl Course {
             self.alarm = None;
         }
         self.note_loss_or_join(at, hit, lockspace);
+        self.note_renewal(at, hit);
         self.note_shutdown(at, hit);
         self.note_start(at, hit);
     }
@@ -193,9 +215,22 @@ impl Course {
                 self.lost.retain(|name| !name.is_empty() && Some(name.as_str()) != lockspace);
                 if self.lost.is_empty() {
                     (self.rejoined, self.alarm) = (at.line, None);
+                    self.late.clear();
                 }
             }
             _ => {}
+        }
+    }
+
+    fn note_renewal(&mut self, at: Mark, hit: &Hit) {
+        let Some(tag) = hit.space.as_deref() else { return };
+        if ENDED_BY_A_RENEWAL.contains(&hit.entry.id) && self.late.len() < NAMES_MAX {
+            self.late.insert(tag.to_owned());
+        } else if hit.entry.id == "renewed" {
+            let was_late = self.late.remove(tag);
+            if was_late && self.late.is_empty() && self.lost.is_empty() {
+                self.renewed = at.line;
+            }
         }
     }
 
@@ -244,7 +279,10 @@ impl Course {
         if self.booted >= at.line && (is_of_lockspace || ENDED_BY_A_BOOT.contains(&id)) {
             return Some(Sequel::Booted);
         }
-        (self.rejoined > at.line && is_of_lockspace).then_some(Sequel::Rejoined)
+        if self.rejoined > at.line && is_of_lockspace {
+            return Some(Sequel::Rejoined);
+        }
+        (self.renewed > at.line && ENDED_BY_A_RENEWAL.contains(&id)).then_some(Sequel::Renewed)
     }
 
     /// Whether a message that looks like trouble is a normal part of a lock start or of a shutdown.

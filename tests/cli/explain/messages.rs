@@ -333,7 +333,7 @@ fn lines_about_a_refused_join_or_release_and_about_the_watchdog_device_are_known
 }
 
 #[test]
-fn debug_lines_that_show_trouble_are_not_called_steps() {
+fn debug_lines_that_tell_more_than_a_step_have_their_own_explanation() {
     for (line, id, severity) in [
         ("hosted-e close_task_aio destroyed 1 incomplete ops", "io-outstanding", Severity::Problem),
         ("s1:r3 paxos_acquire no lockspace info LS", "acquire-without-lockspace", Severity::Problem),
@@ -346,6 +346,25 @@ fn debug_lines_that_show_trouble_are_not_called_steps() {
     ] {
         let found = answer(&logged(&[line])).explanations;
         assert_eq!(found.iter().map(|message| (message.id, message.severity)).collect::<Vec<_>>(), [(id, severity)]);
+    }
+}
+
+#[test]
+fn an_outage_is_over_when_each_late_lease_is_renewed() {
+    let [late_1, late_2] =
+        ["s1 check_our_lease warning 60 last_success 3640", "s2 renewal error -202 delta_length 10 last_success 3640"];
+    let [renewed_1, renewed_2] =
+        ["s1 renewed 3700 delta_length 1 interval 60", "s2 renewed 3700 delta_length 1 interval 60"];
+    for (lines, is_over) in [
+        (&[late_1, renewed_1][..], true),
+        (&[late_1, late_2, renewed_2, renewed_1], true),
+        (&[late_1, renewed_2], false),
+        (&[late_1, late_2, renewed_1], false),
+        (&[late_1, renewed_1, late_1], false),
+        (&[late_1, "s1 check_our_lease failed 80", renewed_1], false),
+    ] {
+        let text = unwrapped(&explain::text::answer(&answer(&logged(lines))));
+        assert_eq!(text.contains("That is over"), is_over, "{lines:?}\n{text}");
     }
 }
 

@@ -168,7 +168,6 @@ pub(super) static DISK: &[Entry] = &[
         "The host leaves a lockspace, and the storage has still not answered some of its I/O.",
     )
     .problem()
-    .next("sanlock waits for that I/O for a while, and then gives it up.")
     .advice(STORAGE),
     log(
         "read-ended",
