@@ -2,10 +2,11 @@
 //! formats of these programs.
 
 use crate::support::{depth, leaselab, leaselab_reading, read, root, stdout, unwrapped};
-use explain::table::{Severity, entries};
+use explain::table::{Key, Severity, entries};
 use explain::{Answer, Explainer};
 use inputs::Source;
 use proptest::prelude::*;
+use std::collections::BTreeSet;
 
 pub(crate) fn answer(lines: &str) -> Answer {
     let mut explainer = Explainer::new(None);
@@ -336,7 +337,7 @@ fn lines_about_a_refused_join_or_release_and_about_the_watchdog_device_are_known
 fn debug_lines_that_tell_more_than_a_step_have_their_own_explanation() {
     for (line, id, severity) in [
         ("hosted-e close_task_aio destroyed 1 incomplete ops", "io-outstanding", Severity::Problem),
-        ("s1:r3 paxos_acquire no lockspace info LS", "acquire-without-lockspace", Severity::Problem),
+        ("s1:r3 paxos_acquire no lockspace info LS", "acquire-lockspace-gone", Severity::Problem),
         ("s1:r3 acquire conflict sh from host 1 1 DEAD_EXT - 0,0,1", "shared-dead", Severity::Problem),
         ("lockspace_set_host_dead_ext lvm_vg0 host 1 1", "host-declared-dead", Severity::Problem),
         ("s1:r3 paxos_acquire owner 1 1 88 no wait", "owner-not-waited-for", Severity::Routine),
@@ -365,6 +366,14 @@ fn an_outage_is_over_when_each_late_lease_is_renewed() {
     ] {
         let text = unwrapped(&explain::text::answer(&answer(&logged(lines))));
         assert_eq!(text.contains("That is over"), is_over, "{lines:?}\n{text}");
+    }
+}
+
+#[test]
+fn no_two_messages_have_one_id() {
+    let mut ids = BTreeSet::new();
+    for entry in entries().filter(|entry| matches!(entry.key, Key::Message(_))) {
+        assert!(ids.insert(entry.id), "{}", entry.id);
     }
 }
 

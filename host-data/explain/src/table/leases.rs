@@ -157,7 +157,7 @@ pub(super) static LEASES: &[Entry] = &[
         "The lease belonged to host id {owner}, which counts as dead. This host may take it.",
     ),
     log(
-        "acquire-without-lockspace",
+        "acquire-lockspace-gone",
         &["paxos_acquire no lockspace info {ls}"],
         "A process asked for a lease in lockspace {ls}, which this host has left or lost.",
     )
