@@ -2,7 +2,7 @@
 //! explanation and symptom. The releases themselves have given the values in `values/`.
 
 use super::calls::{breaks, call, table};
-use crate::support::{root, sample};
+use crate::support::{folder, root, sample};
 use explain::Explainer;
 use inputs::Source;
 use serde_json::Value;
@@ -44,6 +44,16 @@ fn further_kinds_are_marked_notes_that_the_terminal_lacks() {
     let text = call(doctor, &root().join("tests/data")).out;
     let is_numbered = |line: &&str| line.trim_start().split_once(". ").is_some_and(|it| it.0.parse::<u8>().is_ok());
     assert_eq!(text.lines().filter(is_numbered).count(), shown.len(), "{text}");
+}
+
+#[test]
+fn a_message_with_an_unknown_ending_keeps_its_note() {
+    let folder = folder("released-unknown-ending");
+    let line = "2026-03-01 10:00:00 3700 [900]: s1:r2 paxos_acquire leader 0 owner 0 0 0 blue moon\n";
+    std::fs::write(folder.join("sanlock.log"), line).expect("it can be written");
+    let json: Value = serde_json::from_str(&call("doctor sanlock.log --json", &folder).out).expect("it is JSON");
+    let note = &json["findings"][1];
+    assert!(note["kind"] == "unknown-ending" && note["part_of"] == "unknown-lines", "{json}");
 }
 
 /// `values/messages.tsv` has a line for each pattern, code, signal and topic.
