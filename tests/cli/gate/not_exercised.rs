@@ -10,7 +10,7 @@ use model::{Event, Instant, Remark, Sink};
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::TestRunner;
-use scenarios::{Case, ProfileName, Range, RunReport, RunRequest, Scenario, record_with};
+use scenarios::{Case, ProfileName, Range, RunReport, RunRequest, Scenario, hard_cases, record_with};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -443,13 +443,16 @@ fn gate_agrees(folder: &Path, text: &str, set: &str) -> Result<bool, TestCaseErr
     prop_assert!(is_green || gate.status.code() == Some(1), "{}", about);
     let result = &json(&folder.join("g.json"))["results"][2];
     let seeds = result["seeds"].as_u64().expect("a number");
-    let counted = leaselab_in(folder, &format!("simulate my.toml --count --seeds {seeds} --set {set} -q"));
+    // Other commands run a hard case only if they are given its seed.
+    let hard_case = result["violations"][0]["seed"].as_u64().filter(|seed| hard_cases::is_hard(*seed));
+    let runs = hard_case.map_or(format!("--count --seeds {seeds}"), |seed| format!("--seed {seed}"));
+    let counted = leaselab_in(folder, &format!("simulate my.toml {runs} --set {set} -q"));
     prop_assert_eq!(counted.status.success(), is_green, "{}", about);
     // what-if draws the moment of an outage in its own way. So only harm in no seed, or in each, must be the same.
     leaselab_in(folder, &format!("what-if my.toml --seeds {} --set {set} --json w.json", depth(3, 10)));
     if let Some(breaking) = folder.join("w.json").exists().then(|| json(&folder.join("w.json"))) {
         let breaking = breaking["columns"][1]["runs_breaking_limits"].as_u64().expect("the file has limits");
-        let is_harmed_at_once = result["violations"][0]["property"] == "I-UP" && seeds == 1;
+        let is_harmed_at_once = result["violations"][0]["property"] == "I-UP" && seeds == 1 && hard_case.is_none();
         prop_assert!(!is_green || breaking == 0, "{}", about);
         prop_assert!(!is_harmed_at_once || breaking > 0, "{}", about);
     } else {
