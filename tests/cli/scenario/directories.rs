@@ -45,18 +45,25 @@ fn follow_remedy(folder: &Path, seeds: u64, has_choice: bool) -> Settings {
     settings
 }
 
-/// Returns the timeouts that `tune` recommends for the outage of a directory, as `--set` takes them.
+fn remedy_for_nfs_3(folder: &Path) -> Settings {
+    run(folder, "gate leases --seeds 6 --set vers=3 --json nfs-3.json", 1);
+    json(&folder.join("nfs-3.json"))["remedies"][0]["set"].as_str().unwrap().parse().unwrap()
+}
+
+/// Returns the timeouts that `tune` recommends for the outage of a directory, and the settings that they depend on, as
+/// `--set` takes them.
 fn timeouts_of_tune(folder: &Path, options: &str) -> String {
     run(folder, &format!("tune --length 90s {options} --scenario tuned.toml --force -q"), 0);
     let text = read(&folder.join("tuned.toml"));
     let value =
         |key: &str| text.lines().find_map(|line| Some(format!("{key}={}", line.strip_prefix(&format!("{key} = "))?)));
-    ["io_timeout", "watchdog", "no_path_retry", "soft", "timeo", "retrans", "kill_command"]
+    ["io_timeout", "watchdog", "no_path_retry", "soft", "timeo", "retrans", "error_policy", "kill_command"]
         .map(value)
         .into_iter()
         .flatten()
         .collect::<Vec<_>>()
         .join(",")
+        .replace('"', "")
 }
 
 #[test]
@@ -67,7 +74,7 @@ fn each_directory_is_green_with_its_remedy_and_survives_with_the_timeouts_of_tun
         let folder = folder(&format!("directory-{product}-{storage}-{release}"));
         let (options, seeds) = (format!("--product {product} --storage {storage} --release {release}"), depth(6, 40));
         run(&folder, &format!("scenario new {options} -o leases/"), 0);
-        let has_choice = product.starts_with("ovirt") && storage == "nfs" && release == "3.8.5";
+        let has_choice = product.starts_with("ovirt") && storage == "nfs";
         // With NFS 3, the tuned settings must leave only a downtime.
         let lost = read(&folder.join("leases/storage-lost.toml")).replace("cluster.toml", "leases/cluster.toml");
         let limit = if has_choice { "max_downtime = '10min'\n[[storage]]\nvers = '3'\n" } else { "" };
@@ -78,7 +85,11 @@ fn each_directory_is_green_with_its_remedy_and_survives_with_the_timeouts_of_tun
             &format!("gate leases/controller-failover.toml lost.toml --seeds {seeds} --fail-fast --set {tuned}"),
             0,
         );
-        let (remedy, tuned) = (follow_remedy(&folder, seeds, has_choice), tuned.parse::<Settings>().unwrap());
+        // `tune` simulates NFS 3. That matters if a remedy for NFS 4 gives a failure up, and so needs less.
+        let for_nfs_3 = has_choice.then(|| remedy_for_nfs_3(&folder));
+        let followed = follow_remedy(&folder, seeds, has_choice);
+        let (remedy, tuned) = (for_nfs_3.as_ref().unwrap_or(&followed), tuned.parse::<Settings>().unwrap());
+        assert_eq!(followed.value("io_timeout"), tuned.value("io_timeout"), "{options}");
         for key in ["io_timeout", "no_path_retry", "timeo", "retrans"] {
             assert_eq!(remedy.value(key), tuned.value(key), "{options}: {key}");
         }
