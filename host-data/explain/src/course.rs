@@ -59,7 +59,8 @@ pub const OF_AN_OUTAGE: &[&str] = &[
 #[doc(hidden)]
 pub const OF_A_LOSS: &[&str] = &["lease-lost", "lease-corrupt", "watchdog-failed", "lvm-kill", "lvm-storage"];
 /// The messages whose trouble is over when the host has renewed its leases. Only a debug line says that it has.
-const ENDED_BY_A_RENEWAL: [&str; 11] = [
+/// The messages about single I/Os are not among them, because they have no tag of a lockspace.
+const ENDED_BY_A_RENEWAL: [&str; 8] = [
     "lease-late-no-timeout",
     "lease-warning",
     "renewal-error",
@@ -68,9 +69,6 @@ const ENDED_BY_A_RENEWAL: [&str; 11] = [
     "renewal-read-error",
     "renewal-write-error",
     "renewal-slow",
-    "io-timeout",
-    "io-timeout-write",
-    "io-error",
 ];
 /// Further messages whose trouble is over when the host has joined again.
 const ENDED_BY_A_JOIN: [&str; 6] =
@@ -135,7 +133,8 @@ pub(crate) struct Course {
     booted: u64,
     rejoined: u64,
     renewed: u64,
-    /// The tags of the lockspaces that have had trouble since their last renewal.
+    /// The tags of the lockspaces that have had trouble since their last renewal. No renewal removes the empty tag,
+    /// which stands for a line without one, and for the lockspaces of an earlier daemon.
     late: BTreeSet<String>,
     /// The time of day and the uptime in sanlock's last line of this boot.
     clocks: Option<(Option<u32>, u64)>,
@@ -223,14 +222,19 @@ impl Course {
     }
 
     fn note_renewal(&mut self, at: Mark, hit: &Hit) {
-        let Some(tag) = hit.space.as_deref() else { return };
-        if ENDED_BY_A_RENEWAL.contains(&hit.entry.id) && self.late.len() < NAMES_MAX {
-            self.late.insert(tag.to_owned());
-        } else if hit.entry.id == "renewed" {
-            let was_late = self.late.remove(tag);
-            if was_late && self.late.is_empty() && self.lost.is_empty() {
-                self.renewed = at.line;
+        let tag = hit.space.as_deref().unwrap_or_default();
+        match hit.entry.id {
+            id if ENDED_BY_A_RENEWAL.contains(&id) && self.late.len() < NAMES_MAX => {
+                self.late.insert(tag.to_owned());
             }
+            "daemon-started" if !self.late.is_empty() => self.late = BTreeSet::from([String::new()]),
+            "renewed" if !tag.is_empty() => {
+                let was_late = self.late.remove(tag);
+                if was_late && self.late.is_empty() && self.lost.is_empty() {
+                    self.renewed = at.line;
+                }
+            }
+            _ => {}
         }
     }
 

@@ -363,10 +363,14 @@ fn an_outage_is_over_when_each_late_lease_is_renewed() {
         (&[late_1, late_2, renewed_1], false),
         (&[late_1, renewed_1, late_1], false),
         (&[late_1, "s1 check_our_lease failed 80", renewed_1], false),
+        (&[late_1, "sanlock daemon started 3.8.5 host abc", renewed_1], false),
     ] {
         let text = unwrapped(&explain::text::answer(&answer(&logged(lines))));
         assert_eq!(text.contains("That is over"), is_over, "{lines:?}\n{text}");
     }
+    let of_another = "LS2 aio timeout RD 0x7f00:0x7f01:0x7f02 ioto 10 to_count 1";
+    let found = answer(&logged(&[late_1, of_another, renewed_1])).explanations;
+    assert!(found.iter().any(|message| message.id == "io-timeout" && message.sequel.is_none()), "{found:?}");
 }
 
 #[test]
