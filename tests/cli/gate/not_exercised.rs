@@ -447,7 +447,7 @@ fn gate_agrees(folder: &Path, text: &str, set: &str) -> Result<bool, TestCaseErr
     let hard_case = result["violations"][0]["seed"].as_u64().filter(|seed| hard_cases::is_hard(*seed));
     let runs = hard_case.map_or(format!("--count --seeds {seeds}"), |seed| format!("--seed {seed}"));
     let counted = leaselab_in(folder, &format!("simulate my.toml {runs} --set {set} -q"));
-    prop_assert_eq!(counted.status.success(), is_green, "{}", about);
+    prop_assert_eq!(counted.status.code(), gate.status.code(), "{}", about);
     // what-if draws the moment of an outage in its own way. So only harm in no seed, or in each, must be the same.
     leaselab_in(folder, &format!("what-if my.toml --seeds {} --set {set} --json w.json", depth(3, 10)));
     if let Some(breaking) = folder.join("w.json").exists().then(|| json(&folder.join("w.json"))) {
