@@ -38,7 +38,7 @@ fn settings() -> Vec<(Key, String, &'static str)> {
         (Key::Watchdog, deaf.clone(), "[cluster]\nwatchdog = 20"),
         (Key::KillGrace, deaf, "[cluster]\nkill_grace = 100"),
         (Key::FailsAfter, cut(VM, 250, "never = ['reset']"), "[cluster]\nno_path_retry = 45"),
-        // A key of multipath also brings a time to reconnect, which would be a second cause.
+        // Setting `no_path_retry` also adds a time to reconnect, which would be a second cause.
         (
             Key::FailsAfter,
             cut(VM, 40, "max_downtime = '42s'"),

@@ -1,5 +1,6 @@
 //! Tests the values that the manual calls fixed: the `kind` of each finding of `doctor`, and the `id` of each
-//! explanation and symptom. The releases themselves have given the values in `values/`.
+//! explanation and symptom. The releases themselves have given the values in `values/`. `unknown-lines` and
+//! `unknown-ending` are removed from a row when its lines become known.
 
 use super::calls::{breaks, call, table};
 use crate::support::{folder, root, sample};

@@ -151,7 +151,7 @@ fn doctor_agrees_with_the_end_of_each_recorded_run() {
 #[ignore = "slow"]
 fn each_line_that_sanlock_has_logged_in_a_recorded_run_is_known() {
     let mut unknown = Vec::new();
-    for name in sample(names_of_runs().into_iter(), 14).chain(["debian-12/failover-by-hand".to_owned()]) {
+    for name in sample(names_of_runs(), 14).chain(["debian-12/failover-by-hand".to_owned()]) {
         let answer = answer(&stdout(&shell(&unpacked(&name, "doctor-recorded-lines"), "cat */*.sanlock.log")));
         assert!(!answer.explanations.is_empty(), "{name}");
         let half_known = answer.explanations.into_iter().filter(|message| message.id == "unknown-ending");

@@ -85,7 +85,7 @@ fn each_directory_is_green_with_its_remedy_and_survives_with_the_timeouts_of_tun
             &format!("gate leases/controller-failover.toml lost.toml --seeds {seeds} --fail-fast --set {tuned}"),
             0,
         );
-        // `tune` simulates NFS 3. That matters if a remedy for NFS 4 gives a failure up, and so needs less.
+        // `tune` simulates NFS 3. A remedy for NFS 4 leaves a failure unsolved, and may then need shorter timeouts.
         let for_nfs_3 = has_choice.then(|| remedy_for_nfs_3(&folder));
         let followed = follow_remedy(&folder, seeds, has_choice);
         let (remedy, tuned) = (for_nfs_3.as_ref().unwrap_or(&followed), tuned.parse::<Settings>().unwrap());
