@@ -133,9 +133,11 @@ pub(crate) struct Course {
     booted: u64,
     rejoined: u64,
     renewed: u64,
-    /// The tags of the lockspaces that have had trouble since their last renewal. No renewal removes the empty tag,
-    /// which stands for a line without one, and for the lockspaces of an earlier daemon.
-    late: BTreeSet<String>,
+    /// The tag of each lockspace that is late, but not lost, with the id of each message since its last renewal. Only a
+    /// boot removes the empty tag, which stands for a line without one, and for the lockspaces of an earlier daemon.
+    late: BTreeSet<(String, &'static str)>,
+    /// The tags that this daemon has lost since it last had all its lockspaces. Their trouble ends with a join.
+    lost_tags: BTreeSet<String>,
     /// The time of day and the uptime in sanlock's last line of this boot.
     clocks: Option<(Option<u32>, u64)>,
     alarm: Option<Mark>,
@@ -177,6 +179,7 @@ impl Course {
         (self.booted, self.first_start, self.clocks, self.disarmed) = (at.line, 0, None, None);
         self.joining.clear();
         self.late.clear();
+        self.lost_tags.clear();
         self.alarm.take().is_some_and(|alarm| at.follows(alarm, RESET_TO_BOOT_MAX))
     }
 
@@ -214,7 +217,7 @@ impl Course {
                 self.lost.retain(|name| !name.is_empty() && Some(name.as_str()) != lockspace);
                 if self.lost.is_empty() {
                     (self.rejoined, self.alarm) = (at.line, None);
-                    self.late.clear();
+                    self.lost_tags.clear();
                 }
             }
             _ => {}
@@ -224,13 +227,22 @@ impl Course {
     fn note_renewal(&mut self, at: Mark, hit: &Hit) {
         let tag = hit.space.as_deref().unwrap_or_default();
         match hit.entry.id {
-            id if ENDED_BY_A_RENEWAL.contains(&id) && self.late.len() < NAMES_MAX => {
-                self.late.insert(tag.to_owned());
+            id if ENDED_BY_A_RENEWAL.contains(&id) && !self.lost_tags.contains(tag) => {
+                let tag = if self.late.len() < NAMES_MAX { tag } else { "" };
+                self.late.insert((tag.to_owned(), id));
             }
-            "daemon-started" if !self.late.is_empty() => self.late = BTreeSet::from([String::new()]),
-            "renewed" if !tag.is_empty() => {
-                let was_late = self.late.remove(tag);
-                if was_late && self.late.is_empty() && self.lost.is_empty() {
+            "daemon-started" | "daemon-started-again" => {
+                self.late = self.late.iter().map(|(_, id)| (String::new(), *id)).collect();
+                self.lost_tags.clear();
+            }
+            _ if tag.is_empty() => {}
+            id if OF_A_LOSS.contains(&id) && self.lost_tags.len() < NAMES_MAX => {
+                self.late.retain(|(late, _)| late != tag);
+                self.lost_tags.insert(tag.to_owned());
+            }
+            "renewed" if self.late.iter().any(|(late, _)| late == tag) => {
+                self.late.retain(|(late, _)| late != tag);
+                if self.late.is_empty() && self.lost.is_empty() {
                     self.renewed = at.line;
                 }
             }
@@ -282,6 +294,9 @@ impl Course {
         let is_of_lockspace = OF_AN_OUTAGE.contains(&id) || ENDED_BY_A_JOIN.contains(&id);
         if self.booted >= at.line && (is_of_lockspace || ENDED_BY_A_BOOT.contains(&id)) {
             return Some(Sequel::Booted);
+        }
+        if self.late.iter().any(|(_, logged)| *logged == id) {
+            return None;
         }
         if self.rejoined > at.line && is_of_lockspace {
             return Some(Sequel::Rejoined);

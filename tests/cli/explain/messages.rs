@@ -356,6 +356,7 @@ fn an_outage_is_over_when_each_late_lease_is_renewed() {
         ["s1 check_our_lease warning 60 last_success 3640", "s2 renewal error -202 delta_length 10 last_success 3640"];
     let [renewed_1, renewed_2] =
         ["s1 renewed 3700 delta_length 1 interval 60", "s2 renewed 3700 delta_length 1 interval 60"];
+    let started = "sanlock daemon started 3.8.5 host abc";
     for (lines, is_over) in [
         (&[late_1, renewed_1][..], true),
         (&[late_1, late_2, renewed_2, renewed_1], true),
@@ -363,7 +364,8 @@ fn an_outage_is_over_when_each_late_lease_is_renewed() {
         (&[late_1, late_2, renewed_1], false),
         (&[late_1, renewed_1, late_1], false),
         (&[late_1, "s1 check_our_lease failed 80", renewed_1], false),
-        (&[late_1, "sanlock daemon started 3.8.5 host abc", renewed_1], false),
+        (&[late_1, started, renewed_1], false),
+        (&["s1 lockspace LS1:1:/dev/a:0", late_1, started, "s1 lockspace LS2:1:/dev/b:0", renewed_1], false),
     ] {
         let text = unwrapped(&explain::text::answer(&answer(&logged(lines))));
         assert_eq!(text.contains("That is over"), is_over, "{lines:?}\n{text}");
@@ -371,6 +373,26 @@ fn an_outage_is_over_when_each_late_lease_is_renewed() {
     let of_another = "LS2 aio timeout RD 0x7f00:0x7f01:0x7f02 ioto 10 to_count 1";
     let found = answer(&logged(&[late_1, of_another, renewed_1])).explanations;
     assert!(found.iter().any(|message| message.id == "io-timeout" && message.sequel.is_none()), "{found:?}");
+}
+
+#[test]
+fn a_join_ends_only_the_trouble_of_the_lockspace_that_was_lost() {
+    let joins = ["s1 lockspace LS1:1:/dev/a:0", "s2 lockspace LS2:1:/dev/b:0"];
+    let error = "s1 renewal error -202 delta_length 10 last_success 3640";
+    let loss = ["s1 check_our_lease warning 60 last_success 3640", "s1 check_our_lease failed 80", error];
+    let rejoin = ["s3 lockspace LS1:1:/dev/a:0", "s3 host 1 2 3900 abc"];
+    let late = "s2 check_our_lease warning 60 last_success 3840";
+    for (between, open) in [
+        (&[][..], &[][..]),
+        (&[late], &["lease-warning"]),
+        (&[late, "s2 renewed 3900 delta_length 1 interval 60"], &[]),
+    ] {
+        let found = answer(&logged(&[&joins, &loss[..], between, &rejoin].concat())).explanations;
+        let trouble = found.iter().filter(|message| explain::OF_AN_OUTAGE.contains(&message.id));
+        let (over, not_over): (Vec<_>, Vec<_>) = trouble.partition(|message| message.sequel.is_some());
+        assert_eq!(not_over.iter().map(|message| message.id).collect::<Vec<_>>(), open, "{between:?}");
+        assert!(over.iter().any(|message| message.id == "lease-lost"), "{between:?}");
+    }
 }
 
 #[test]
