@@ -81,7 +81,8 @@ const ALARMS: [&str; 4] = ["watchdog-warning", "watchdog-unfed", "watchdog-close
 /// The messages that call an alarm off. sanlock logs `kill-stuck` only after the watchdog would have fired.
 const REPRIEVES: [&str; 5] = ["all-gone", "watchdog-reopened", "lvm-dropped", "kill-stuck", "host-shuts-down"];
 
-/// What has ended the trouble of a line, according to later lines of its host.
+/// What has ended the trouble of a line, or may have, according to later lines of its host. Of several lines, the
+/// greatest counts.
 #[doc(hidden)]
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 #[non_exhaustive]
@@ -92,6 +93,8 @@ pub enum Sequel {
     Rejoined,
     /// The host has booted.
     Booted,
+    /// The host has joined a lockspace, but the name of one that it had lost is unknown, as in a rotated log.
+    Uncertain,
 }
 
 impl Sequel {
@@ -101,6 +104,11 @@ impl Sequel {
             Sequel::Renewed => "That is over: the host has renewed its leases since.",
             Sequel::Rejoined => "That is over: the host has joined again since.",
             Sequel::Booted => "That is over: the host has booted again since.",
+            Sequel::Uncertain => {
+                "The host has joined a lockspace since, but the log does not show that every lost one is back. Check \
+                 that `sanlock client status` lists each lockspace that the host should have. If one is missing, the \
+                 loss is not over."
+            }
         }
     }
 }
@@ -132,6 +140,8 @@ fn elapsed(from: u32, to: u32) -> u64 {
 pub(crate) struct Course {
     booted: u64,
     rejoined: u64,
+    /// The last loss of a lockspace whose name is unknown.
+    unnamed_loss: u64,
     renewed: u64,
     /// The tag of each lockspace that is late, but not lost, with the id of each message since its last renewal. Only a
     /// boot removes the empty tag, which stands for a line without one, and for the lockspaces of an earlier daemon.
@@ -206,7 +216,11 @@ impl Course {
             id if OF_A_LOSS.contains(&id) && self.lost.len() < NAMES_MAX => {
                 let of_wdmd = hit.value("client").and_then(|name| name.strip_prefix("sanlock_")?.split(':').next());
                 let of_lvm = hit.value("vg").map(|group| format!("lvm_{group}"));
-                self.lost.insert(lockspace.or(of_wdmd).map(str::to_owned).or(of_lvm).unwrap_or_default());
+                let name = lockspace.or(of_wdmd).map(str::to_owned).or(of_lvm);
+                if name.is_none() {
+                    self.unnamed_loss = at.line;
+                }
+                self.lost.insert(name.unwrap_or_default());
                 self.joining.clear();
             }
             "joins" if !self.lost.is_empty() && self.joining.len() < NAMES_MAX => {
@@ -216,12 +230,18 @@ impl Course {
             "joined" | "host-seen" if self.joining.remove(tag) => {
                 self.lost.retain(|name| !name.is_empty() && Some(name.as_str()) != lockspace);
                 if self.lost.is_empty() {
-                    (self.rejoined, self.alarm) = (at.line, None);
+                    self.rejoined = at.line;
+                    self.alarm = self.alarm.filter(|_| self.is_in_doubt());
                     self.lost_tags.clear();
                 }
             }
             _ => {}
         }
+    }
+
+    /// Whether a lost lockspace may still be missing, whatever the host has joined in this boot.
+    fn is_in_doubt(&self) -> bool {
+        self.unnamed_loss > self.booted
     }
 
     fn note_renewal(&mut self, at: Mark, hit: &Hit) {
@@ -299,7 +319,7 @@ impl Course {
             return None;
         }
         if self.rejoined > at.line && is_of_lockspace {
-            return Some(Sequel::Rejoined);
+            return Some(if self.is_in_doubt() { Sequel::Uncertain } else { Sequel::Rejoined });
         }
         (self.renewed > at.line && ENDED_BY_A_RENEWAL.contains(&id)).then_some(Sequel::Renewed)
     }

@@ -100,7 +100,7 @@ pub struct Explanation {
     pub io_timeout: Option<IoTimeout>,
     /// The watchdog timeout that was used to compute times. `None`: no time depends on it.
     pub watchdog: Option<Watchdog>,
-    /// What has ended the trouble. `None`: no later line shows an end.
+    /// What has ended the trouble, or may have. `None`: no later line shows an end.
     #[doc(hidden)]
     #[serde(skip)]
     pub sequel: Option<Sequel>,

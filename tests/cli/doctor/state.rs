@@ -156,6 +156,38 @@ fn a_loss_is_over_when_the_host_has_joined_the_same_lockspace_again() {
 }
 
 #[test]
+fn a_join_proves_nothing_if_the_lost_lockspace_has_no_name() {
+    let log = |clock: u32, parts: &[&[&str]]| {
+        parts.concat().iter().map(|text| format!("2026-03-09 10:01:20 {clock} [1]: {text}\n")).collect::<String>()
+    };
+    let (name, loss) = (&["s1 lockspace LS:1:/dev/a:0"][..], &["s1 check_our_lease failed 80"][..]);
+    let join = &["s3 lockspace LS:1:/dev/a:0", "s3 host 1 2 5000 hv1"][..];
+    let again = &["s3 check_our_lease failed 80", "s4 lockspace LS:1:/dev/a:0", "s4 host 1 3 5000 hv1"][..];
+    let doubt = "does not show that every lost one is back";
+    let rotated = log(5000, &[loss, join]);
+    for log in [&rotated, &log(5000, &[loss, join, again])] {
+        let text = unwrapped(&explain::text::answer(&answer(log)));
+        assert!(text.contains(doubt) && !text.contains("is over") && !text.contains("At once"), "{text}");
+    }
+    let boot = log(20, &[&["sanlock daemon started 3.8.5 host abc"]]);
+    assert_eq!(answer(&format!("{rotated}{boot}")).explanations[0].id, "host-reset");
+    let after_boot = answer(&format!("{}{boot}{}", log(5000, &[loss]), log(90, &[join, again])));
+    assert!(after_boot.explanations.iter().any(|message| message.sequel == Some(explain::Sequel::Rejoined)));
+
+    let (settings, old_join) = ("our_host_name = hv1\n", status(1, "3.8.5", "LS", "", ""));
+    let new_join = old_join.replace("acquire_last_success=100", "acquire_last_success=5020");
+    for (beside, log, exit, said) in [
+        (("hv1/sanlock.conf", settings), &log(5000, &[name, loss, join]), 0, "has joined again since"),
+        (("hv1/sanlock.conf", settings), &rotated, 1, doubt),
+        (("hv1/hv1.status", &new_join), &rotated, 0, "the host's status is later"),
+        (("hv1/hv1.status", &old_join), &rotated, 1, "has not joined again"),
+        (("hv1/hv1.status", &new_join), &log(6030, &[loss, join]), 1, doubt),
+    ] {
+        check(&with_files("unnamed-loss", &[beside, ("hv1/messages", log)], "hv1"), exit, &[said]);
+    }
+}
+
+#[test]
 fn the_lines_that_people_bring_are_explained() {
     let avc = "type=AVC msg=audit(1773032406.1:5): avc:  denied  { sigkill } for  pid=1816 comm=\"sanlock\" \
                scontext=system_u:system_r:sanlock_t:s0-s0:c0.c1023 tcontext=system_u:system_r:svirt_t:s0 tclass=process";

@@ -13,7 +13,7 @@ use inputs::moment::Calendar;
 use inputs::status::Status;
 use inputs::{Source, Unreadable};
 use lease_core::printable::shown;
-use present::Present;
+use present::{Present, is_in_doubt};
 use std::collections::{BTreeMap, BTreeSet};
 use text::number::counted;
 
@@ -312,7 +312,9 @@ impl Reading<'_> {
         let can_end = is_trouble(event[0]) && (is_grave || has_ended || OF_AN_OUTAGE.contains(&event[0].id));
         let present = match self.status.filter(|_| can_end) {
             Some(status) => Present::of(status, &event, &self.answer.lost, is_only_searched),
-            None if is_only_searched && has_ended && self.answer.lost.is_empty() => Present::Recovered,
+            None if is_only_searched && has_ended && !is_in_doubt(&event) && self.answer.lost.is_empty() => {
+                Present::Recovered
+            }
             None => Present::Unknown,
         };
         let (mut found, whole) = (parts(name, &event), finding(name, event.clone(), self.detail));
@@ -329,7 +331,8 @@ impl Reading<'_> {
                 Finding::note(kind, place, past_story(&event, lead, self.detail))
             }
             Present::NotJoined => {
-                let lead = ending(&event).map_or(String::new(), |lead| format!("{lead} "));
+                let lead = ending(&event).filter(|_| !is_in_doubt(&event));
+                let lead = lead.map_or(String::new(), |lead| format!("{lead} "));
                 let told = story(&event, false, self.detail);
                 let what = format!("{lead}{told} The host's status shows that it has not joined again.");
                 let advice = "when the storage is back, let the host join again. With LVM, start the locks only if no \

@@ -22,12 +22,17 @@ pub(super) enum Present {
     Recovered,
 }
 
+/// Whether the log has a join after an event, which need not be of the lockspace that was lost.
+pub(super) fn is_in_doubt(event: &[&Explanation]) -> bool {
+    event.iter().any(|message| message.sequel == Some(Sequel::Uncertain))
+}
+
 impl Present {
     /// Judges an `event`, whose most telling message comes first. `lost` has the lockspaces that the log does not show
     /// as joined again. `is_beside`: whether the log was found in the folder of the status.
     pub(super) fn of(status: &Status, event: &[&Explanation], lost: &BTreeSet<String>, is_beside: bool) -> Present {
         let Some(now) = number(&status.daemon, "monotime") else { return Present::Unknown };
-        let sequel = event.iter().filter_map(|message| message.sequel).max();
+        let sequel = event.iter().filter_map(|message| message.sequel).max().filter(|_| !is_in_doubt(event));
         let last = event.iter().filter_map(|message| message.clock).max();
         let has_booted =
             sequel == Some(Sequel::Booted) || is_beside && last.is_some_and(|last| last > now + COLLECTION_MAX);
@@ -48,7 +53,7 @@ impl Present {
         let any_since = |key: &str, clock: Option<u64>| {
             sound.iter().any(|joined| has_booted || number(&joined.keys, key).is_some_and(|at| Some(at) >= clock))
         };
-        if lost.is_empty() {
+        if lost.is_empty() && !is_in_doubt(event) {
             let is_over = sequel.is_some() || any_since("renewal_last_success", last);
             return if is_over { Present::Recovered } else { Present::Unknown };
         }
