@@ -373,7 +373,7 @@ fn parse_holdings(mut text: &str, version: &dyn Fn(&(Name, Name)) -> Lver) -> Ve
 /// Decodes an array of sanlock's structures for hosts: what the daemon knows about each host of a lockspace.
 fn decode_hosts(bytes: &[u8]) -> impl Iterator<Item = HostStatus> {
     // Each has 32 bytes: host id, generation, stamp, and at byte 28 flags, whose lowest four bits are the state.
-    bytes.chunks_exact(32).map(|host| {
+    bytes.as_chunks::<32>().0.iter().map(|host| {
         let states = [HostState::Free, HostState::Live, HostState::Fail, HostState::Dead];
         let state =
             states.into_iter().find(|state| *state as u32 == u32_at(host, 28) & 15).unwrap_or(HostState::Unknown);
@@ -385,7 +385,7 @@ fn decode_hosts(bytes: &[u8]) -> impl Iterator<Item = HostStatus> {
 /// Decodes the host events that the daemon has sent to a client that listens to this lockspace.
 pub(crate) fn decode_events(bytes: &[u8], lockspace: LsId) -> impl Iterator<Item = ReceivedEvent> {
     // After its head, each message has six numbers: four for the event, and two for its sender.
-    bytes.chunks_exact(HEAD + 48).map(move |bytes| {
+    bytes.as_chunks::<{ HEAD + 48 }>().0.iter().map(move |bytes| {
         let [to, generation, event, data, from, from_generation] =
             std::array::from_fn(|index| u64_at(bytes, HEAD + 8 * index));
         let event = HostEvent { generation, event, data };

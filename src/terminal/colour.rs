@@ -64,7 +64,7 @@ pub(crate) fn accents(paragraph: &str, wrapped: &str) -> Vec<(Range<usize>, &'st
         return vec![(before.len()..wrapped.trim_end().len(), COMMAND)];
     }
     let ticks = wrapped.match_indices('`').map(|(at, _)| at).collect::<Vec<_>>();
-    ticks.chunks_exact(2).map(|pair| (pair[0] + 1..pair[1], COMMAND)).collect()
+    ticks.as_chunks().0.iter().map(|&[open, close]| (open + 1..close, COMMAND)).collect()
 }
 
 /// Returns the severity of a headline about these results. The headline of a single result names its violation, which

@@ -273,7 +273,7 @@ fn number(bytes: &[u8], at: usize) -> u64 {
 /// Reads a list of hosts: the host id, the generation and the state of each. The protocol also contains the time stamp
 /// and the io_timeout.
 fn hosts(bytes: &[u8]) -> impl Iterator<Item = (u64, u64, u32)> {
-    bytes.chunks_exact(32).map(|host| (number(host, 0), number(host, 8), (number(host, 24) >> 32) as u32))
+    bytes.as_chunks::<32>().0.iter().map(|host| (number(host, 0), number(host, 8), (number(host, 24) >> 32) as u32))
 }
 
 /// Writes an answer as the files of conversations contain it.

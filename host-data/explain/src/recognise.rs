@@ -245,7 +245,7 @@ impl Recogniser {
                 let hit = hit_of_match(line, candidate, &found, table);
                 // A code that a message already has as its reason needs no explanation of its own.
                 let repeats_code = hit.entry.key.name().is_some() && hits.iter().any(|other| other.code == hit.code);
-                hits.extend(Some(hit).filter(|_| !repeats_code));
+                hits.extend((!repeats_code).then_some(hit));
             }
         }
         let starts = hits.iter().map(|hit| hit.words.start).collect::<Vec<_>>();

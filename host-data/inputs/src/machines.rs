@@ -145,7 +145,7 @@ impl Definitions {
 fn attribute(tag: &str, name: &str) -> Option<String> {
     let pieces: Vec<_> = tag.split(['\'', '"']).collect();
     let is_named = |before: &str| before.trim_end_matches([' ', '\t', '=']).split_whitespace().last() == Some(name);
-    pieces.chunks_exact(2).find(|pair| is_named(pair[0])).map(|pair| unescaped(pair[1]))
+    pieces.as_chunks().0.iter().find(|[before, _]| is_named(before)).map(|[_, value]| unescaped(value))
 }
 
 /// Empties each comment that stands before the definition of a machine, as libvirt writes one. The lines keep their

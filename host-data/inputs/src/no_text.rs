@@ -115,7 +115,7 @@ impl<R: Read> Read for OnlyText<R> {
 /// Returns the number of NUL bytes with which `bytes` begins.
 fn leading_zeros(bytes: &[u8]) -> usize {
     // Comparing whole blocks is many times faster than looking at each byte.
-    let blocks = bytes.chunks_exact(SAMPLE).take_while(|block| *block == [0; SAMPLE]).count();
+    let blocks = bytes.as_chunks::<SAMPLE>().0.iter().take_while(|block| **block == [0; SAMPLE]).count();
     blocks * SAMPLE + bytes[blocks * SAMPLE..].iter().take_while(|byte| **byte == 0).count()
 }
 
@@ -126,7 +126,7 @@ pub(crate) fn is_binary(bytes: &[u8]) -> bool {
     // Tabs, line ends and the ESC of colour codes do not count. Erased flash memory reads as 0xFF.
     let control_bytes = bytes.iter().filter(|byte| matches!(byte, 1..=8 | 14..=26 | 28..=31)).count();
     let is_erased = bytes.len() > 8 && 2 * bytes.iter().filter(|byte| **byte == 0xFF).count() > bytes.len();
-    let half_zero_pairs = bytes.chunks_exact(2).filter(|pair| (pair[0] == 0) != (pair[1] == 0)).count();
+    let half_zero_pairs = bytes.as_chunks().0.iter().filter(|[first, second]| (*first == 0) != (*second == 0)).count();
     // In UTF-16, more than four of five pairs have exactly one zero.
     let is_utf16 = 5 * half_zero_pairs > 2 * bytes.len();
     // More than 2 % are control bytes.

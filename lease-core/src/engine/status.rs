@@ -175,7 +175,7 @@ impl Engine {
                     &acquire.token,
                     acquire.terms.mode,
                     Lver(0),
-                    Some(acquire.client).filter(|_| !acquire.client_gone),
+                    (!acquire.client_gone).then_some(acquire.client),
                 );
             }
         }

@@ -147,9 +147,9 @@ impl Resource {
         if disks > DISKS_MAX {
             return error("RESOURCE", "at most 4 disks", text);
         }
-        let areas = parts[2..2 + 2 * disks].chunks_exact(2).map(|area| {
-            let path = checked_path(unescaped(area[0]))?;
-            Ok(Area { path, offset: byte_offset(area[1])? })
+        let areas = parts[2..2 + 2 * disks].as_chunks().0.iter().map(|[path, offset]| {
+            let path = checked_path(unescaped(path))?;
+            Ok(Area { path, offset: byte_offset(offset)? })
         });
         Ok(Resource {
             lockspace: checked_name("lockspace name", parts[0])?,

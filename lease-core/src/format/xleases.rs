@@ -72,7 +72,8 @@ impl XleasesIndex {
     /// still recognised by its records.
     pub fn read(bytes: &[u8]) -> Option<XleasesIndex> {
         let header = XleasesHeader::read(bytes);
-        let records = bytes.get(HEADER..).unwrap_or_default().chunks_exact(RECORD).take(XleasesIndex::RECORDS);
+        let (records, _) = bytes.get(HEADER..).unwrap_or_default().as_chunks::<RECORD>();
+        let records = records.iter().map(|record| record.as_slice()).take(XleasesIndex::RECORDS);
         if header == Err(XleasesFault::Magic) {
             let framed = records.clone().filter(|record| is_framed(record)).count();
             // Without the magic number, at least 8 records and at least half of all must look like those of vdsm.

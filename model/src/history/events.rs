@@ -455,7 +455,7 @@ impl Events {
                 self.answered_requests.push(AnsweredRequest { lockspace, by: host, from_generation, owners, second });
             }
             Request::SetEvent { host_id, event, terms, .. } => {
-                let to = Some(*host_id).filter(|_| !terms.all);
+                let to = (!terms.all).then_some(*host_id);
                 // Generation 0 means any. With `current`, the daemon replaces 0 by the generation that it has observed.
                 let generation = if terms.all { 0 } else { event.generation };
                 let current = terms.current && generation == 0 && !terms.all;

@@ -341,7 +341,7 @@ impl<'a> Bench<'a> {
             && name == "A"
         {
             *left -= 1;
-            trouble = Some(*planned).filter(|_| *left == 0);
+            trouble = (*left == 0).then_some(*planned);
         }
         trouble.into_iter().for_each(|_| self.strike());
         let (due, host) = (self.now + LATE, self.host(name));

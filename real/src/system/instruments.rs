@@ -67,7 +67,7 @@ impl Instruments {
     pub(super) fn open_counters(&self, path: &[u8]) -> Option<File> {
         // Other constants may precede a path in the build, without a zero between them.
         let is_named = path.starts_with(b"/") && self.counters.iter().any(|text| text.ends_with(path));
-        let path = Path::new(OsStr::from_bytes(Some(path).filter(|_| is_named)?));
+        let path = Path::new(OsStr::from_bytes(is_named.then_some(path)?));
         let open = || File::options().read(true).write(true).create(true).truncate(false).open(path).ok();
         (path.with_extension("gcno").is_file() && !path.is_symlink()).then(open)?
     }

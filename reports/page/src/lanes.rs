@@ -477,8 +477,8 @@ impl Lanes {
             layout.marks.extend(marks.map(|(at, kind, words)| (daemon_lane, *at, *kind, words.clone())));
             layout.lanes.push((index, "watchdog".to_owned(), "watchdog"));
         }
-        for index in 0..setup.disks.len() {
-            layout.add_lanes(setup.hosts.len() + index, "I/O", "io", &self.ios[index], MOST_IOS);
+        for (index, ios) in self.ios.iter().enumerate() {
+            layout.add_lanes(setup.hosts.len() + index, "I/O", "io", ios, MOST_IOS);
         }
         let bands = self.bands.iter();
         layout.bands = bands.map(|(host, bar)| (*host, bar.start, bar.end, bar.kind, bar.words.clone())).collect();

@@ -69,7 +69,7 @@ impl RandomStream {
         key[..8].copy_from_slice(&seed.to_le_bytes());
         // Three hashes of the name fill the rest of the key. Each is FNV-1a with a rotation, and starts from the bits
         // of the golden ratio, changed by its lane.
-        for (lane, bytes) in key[8..].chunks_exact_mut(8).enumerate() {
+        for (lane, bytes) in key[8..].as_chunks_mut::<8>().0.iter_mut().enumerate() {
             let mut folded = 0x9e37_79b9_7f4a_7c15 ^ lane as u64;
             for byte in purpose.bytes() {
                 folded = (folded ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3).rotate_left(23);

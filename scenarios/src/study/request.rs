@@ -99,6 +99,7 @@ impl<'a> Study<'a> {
         let work = |sender: mpsc::SyncSender<_>| {
             while !is_over.load(Ordering::Relaxed) && (self.may_begin)() {
                 let take = |seed| (seed < seeds.end).then(|| seed + 1);
+                #[allow(deprecated, reason = "Rust 1.88 lacks its new name, `try_update`")]
                 let Ok(seed) = next_seed.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take) else { break };
                 if sender.send((seed, self.run_seed(seed, &mut ()))).is_err() {
                     break;

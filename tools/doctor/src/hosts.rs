@@ -141,7 +141,7 @@ impl Hosts {
         if text.len() <= OUTPUTS_MAX && self.add_report(&file, &in_memory.read_text().unwrap_or_default()) {
             return Ok(true);
         }
-        let outputs = Some(&in_memory).filter(|_| text.len() <= OUTPUTS_MAX).and_then(|text| Outputs::read(text).ok());
+        let outputs = if text.len() <= OUTPUTS_MAX { Outputs::read(&in_memory).ok() } else { None };
         if let Some(outputs) = outputs.filter(|outputs| !outputs.is_empty()) {
             return self.add(&file, outputs, news).map(|()| true);
         }

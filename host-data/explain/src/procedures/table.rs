@@ -1,6 +1,8 @@
 //! The table of procedures. No procedure starts a group's locks before a check that none of its volumes is active,
 //! except an adoption, which is meant for active volumes.
 
+#![allow(clippy::single_range_in_vec_init, reason = "`releases` lists ranges, and most procedures have only one")]
+
 use super::{Names, Procedure, Step};
 use std::ops::RangeInclusive;
 

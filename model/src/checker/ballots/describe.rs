@@ -149,9 +149,9 @@ impl Ballots {
     pub(super) fn describe_row(&self, row: &Row) -> String {
         let mut lines: Vec<String> =
             self.hosts_of(&row.parts).enumerate().map(|(me, part)| self.host_text(me, part)).collect();
-        for place in LEADER..=LEADER + self.host_count() {
+        for (place, part) in (LEADER..).zip(&row.parts[LEADER..=LEADER + self.host_count()]) {
             let position = Ballots::position(place);
-            let sector = &self.sectors.get(row.parts[place]).sector;
+            let sector = &self.sectors.get(*part).sector;
             lines.push(format!("{}: {}", self.position_text(position), self.sector_text(sector)));
         }
         if let Some(broken) = self.broken(row) {

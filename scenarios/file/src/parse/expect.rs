@@ -38,7 +38,7 @@ pub(super) fn read(table: &mut Reader<'_>, has_check: bool, has_vms: bool, extra
         sanlock: read_expectation(table, ProfileName::Sanlock385, has_check, extras)?,
         sanlock_5_1: {
             let is_stated = table.has("sanlock_5_1");
-            Some(read_expectation(table, ProfileName::Sanlock51, has_check, extras)?).filter(|_| is_stated)
+            is_stated.then_some(read_expectation(table, ProfileName::Sanlock51, has_check, extras)?)
         },
         hardened: read_expectation(table, ProfileName::Hardened, has_check, extras)?,
         // Only virtual machines can run without leases.

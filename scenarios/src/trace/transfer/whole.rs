@@ -43,7 +43,7 @@ impl WholeRun {
         }
         let violations = simulation.world.history().violations();
         let mut failures = violations.iter().cloned().map(Verdict::Violated).collect::<Vec<_>>();
-        let marks = simulation.marks.drain(..).collect();
+        let marks = std::mem::take(&mut simulation.marks);
         let excused = simulation.world.history().excused().clone();
         let mut outcome = simulation.outcome();
         // The history knows neither of a failed assertion nor of a recovery that took too long.

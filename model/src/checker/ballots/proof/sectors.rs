@@ -156,7 +156,7 @@ impl Instance<'_> {
     /// Returns the blocks of a look. A read in pieces need not show the top version in them if the leader does.
     fn any_area(&mut self, shows_top: bool) -> Area {
         let (me, top, mut area) = (self.local.me, self.local.top, Area::default());
-        let witness = Some(self.any_other()).filter(|_| shows_top && self.local.own.lver.0 < top);
+        let witness = (shows_top && self.local.own.lver.0 < top).then_some(self.any_other());
         for host in 0..self.frame.context.hosts() {
             area[usize::from(host)] = if witness == Some(host) {
                 let mbal = self.any_number(host);
@@ -252,7 +252,7 @@ impl Instance<'_> {
         let versions = [self.dice.within(0, self.local.top), self.local.own.lver.0.saturating_sub(self.dice.below(2))];
         match self.dice.pick(&versions) {
             0 => self.frame.context.fresh_leader(),
-            lver => self.frame.context.leader(lver, owner, Some(writer).filter(|_| !self.dice.one_in(3))),
+            lver => self.frame.context.leader(lver, owner, (!self.dice.one_in(3)).then_some(writer)),
         }
     }
 
