@@ -13,6 +13,7 @@ jobs:
       # This is the merge of the pull request, whose first parent is its base.
       - uses: actions/checkout@v7
         with: { fetch-depth: 2 }
+      - run: rustup default 1.100
       - name: Build the baseline
         run: |
           git worktree add --detach "$RUNNER_TEMP/before" HEAD^1

@@ -19,7 +19,7 @@ jobs:
         run: |
           version=$(cargo metadata --no-deps --format-version 1 | sed -n 's/.*"name":"leaselab","version":"\([^"]*\)".*/\1/p')
           test "v$version" = "$GITHUB_REF_NAME"
-      - run: rustup target add wasm32-unknown-unknown
+      - run: rustup default 1.100 && rustup target add wasm32-unknown-unknown
       - run: .ci/package --with-sources
       - env:
           GH_TOKEN: ${{ github.token }}

@@ -22,9 +22,12 @@ jobs:
     timeout-minutes: 55
     # The steps install Debian's packages. The fresh machine and sanlock's sandbox need mounts and namespaces.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged
     steps:
       - uses: actions/checkout@v7
+      - if: contains(matrix.steps, 'browser')
+        uses: actions/setup-node@v6
+        with: { node-version: 26 }
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE" && rustup component add clippy rustfmt
       - run: .ci/run ${{ matrix.steps }}
