@@ -5,6 +5,7 @@
 //! become read-only. The first write to them raises SIGSEGV, whose handler ends the guard and lets the write go on.
 
 use crate::{Global, crashes, sanitizers};
+use core::ffi::c_void;
 use core::slice::from_raw_parts;
 
 /// Smaller regions are cleared faster than they are guarded.
@@ -75,11 +76,13 @@ unsafe fn is_guarded(region: Region) -> bool {
 
 replace! {
     // Clears only the ends of a guarded region, which share their pages with other memory.
-    fn memset(start: usize, byte: i32, length: usize) -> usize where (length >= LARGE && byte == 0 && is_guarded((start, length))) {
+    fn memset(memory: *mut c_void, byte: i32, length: usize) -> *mut c_void
+    where (length >= LARGE && byte == 0 && is_guarded((memory as usize, length))) {
+        let start = memory as usize;
         let (first, inner) = pages_of((start, length));
         (start as *mut u8).write_bytes(0, first - start);
         ((first + inner) as *mut u8).write_bytes(0, start + length - first - inner);
-        start
+        memory
     }
 }
 
