@@ -5,6 +5,7 @@
 
 use crate::line::Head;
 use crate::recognise::Hit;
+use crate::troubled::{Troubled, Troubles};
 use std::collections::{BTreeMap, BTreeSet};
 
 const DAY: u64 = 86_400;
@@ -13,7 +14,7 @@ const RESET_TO_BOOT_MAX: u64 = 1_200;
 /// How long a start of the locks or a shutdown is taken to last at most, in seconds.
 const STEP_MAX: u64 = 300;
 /// Limits the lockspaces that are remembered of a host.
-const NAMES_MAX: usize = 256;
+pub(crate) const NAMES_MAX: usize = 256;
 
 /// The messages that one outage of the storage causes, the most telling first.
 #[doc(hidden)]
@@ -148,6 +149,7 @@ pub(crate) struct Course {
     late: BTreeSet<(String, &'static str)>,
     /// The tags that this daemon has lost since it last had all its lockspaces. Their trouble ends with a join.
     lost_tags: BTreeSet<String>,
+    troubles: Troubles,
     /// The time of day and the uptime in sanlock's last line of this boot.
     clocks: Option<(Option<u32>, u64)>,
     alarm: Option<Mark>,
@@ -190,6 +192,7 @@ impl Course {
         self.joining.clear();
         self.late.clear();
         self.lost_tags.clear();
+        self.troubles = Troubles::default();
         self.alarm.take().is_some_and(|alarm| at.follows(alarm, RESET_TO_BOOT_MAX))
     }
 
@@ -204,10 +207,26 @@ impl Course {
         } else if REPRIEVES.contains(&id) {
             self.alarm = None;
         }
+        self.note_trouble(head, hit, lockspace);
         self.note_loss_or_join(at, hit, lockspace);
         self.note_renewal(at, hit);
         self.note_shutdown(at, hit);
         self.note_start(at, hit);
+    }
+
+    fn note_trouble(&mut self, head: &Head, hit: &Hit, lockspace: Option<&str>) {
+        let tag = hit.space.as_deref().unwrap_or_default();
+        match hit.entry.id {
+            id if OF_A_LOSS.contains(&id) || ENDED_BY_A_RENEWAL.contains(&id) => {
+                self.troubles.add(tag, lockspace, head.clock);
+            }
+            "daemon-started" | "daemon-started-again" => self.troubles.forget_tags(),
+            // The entry stays, or this lockspace could pass for the return of the one without a name.
+            _ if self.is_in_doubt() && lockspace.is_some() => {}
+            "renewed" if !self.lost_tags.contains(tag) => self.troubles.end(tag, lockspace),
+            "joined" | "host-seen" if self.joining.contains(tag) => self.troubles.end(tag, lockspace),
+            _ => {}
+        }
     }
 
     fn note_loss_or_join(&mut self, at: Mark, hit: &Hit, lockspace: Option<&str>) {
@@ -373,5 +392,9 @@ impl Courses {
     /// Returns the lockspaces that any host has lost, and not joined again.
     pub(crate) fn lost(&self) -> BTreeSet<String> {
         self.0.values().flat_map(|(_, course)| course.lost.iter().cloned()).collect()
+    }
+
+    pub(crate) fn troubled(&self) -> Vec<Troubled> {
+        self.0.values().flat_map(|(_, course)| course.troubles.all()).cloned().collect()
     }
 }

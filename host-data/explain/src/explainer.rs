@@ -16,6 +16,7 @@ use crate::table::{
 };
 use crate::template::{Values, depends_on, fill};
 use crate::timing::{IoTimeout, Timings, Watchdog};
+use crate::troubled::Troubled;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -379,6 +380,13 @@ impl Explainer {
             unknown.nearest = nearest(first);
         }
         Answer { format: "leaselab-explain", version: 1, explanations, unknown, lost: self.courses.lost() }
+    }
+
+    /// Returns the lockspaces that the lines leave late or lost, on any host.
+    #[doc(hidden)]
+    pub fn troubled(mut self) -> Vec<Troubled> {
+        self.finish_line();
+        self.courses.troubled()
     }
 
     /// Returns the entry that explains a kind of message, given what the other lines say.

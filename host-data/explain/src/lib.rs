@@ -34,6 +34,7 @@ pub mod table;
 mod template;
 pub mod text;
 mod timing;
+mod troubled;
 #[doc(hidden)]
 pub mod vocabulary;
 pub mod weak_points;
@@ -45,3 +46,5 @@ pub use line::Head;
 pub use question::search;
 pub use table::meaning;
 pub use timing::{IoTimeout, Watchdog, default_grace, test_interval};
+#[doc(hidden)]
+pub use troubled::Troubled;

@@ -188,6 +188,55 @@ fn a_join_proves_nothing_if_the_lost_lockspace_has_no_name() {
 }
 
 #[test]
+fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
+    let at = |clock: u32, lines: &[&str]| {
+        lines.iter().map(|text| format!("2026-03-09 10:01:20 {clock} [1]: {text}\n")).collect::<String>()
+    };
+    let joined = |name: &str, space_id: u32, since: u32, renewed: u32| {
+        format!(
+            "s {name}:1:/dev/{name}:0\n    space_id={space_id}\n    io_timeout=10\n    host_generation=1\n    \
+             acquire_last_success={since}\n    renewal_last_success={renewed}\n"
+        )
+    };
+    let (a, b) = (&joined("A", 1, 100, 5995)[..], &joined("B", 2, 100, 5995)[..]);
+    let (a_again, b_again) = (&joined("A", 3, 5500, 5995)[..], &joined("B", 4, 5500, 5995)[..]);
+    let (name_a, name_b) = (&at(90, &["s1 lockspace A:1:/dev/A:0"])[..], &at(90, &["s2 lockspace B:1:/dev/B:0"])[..]);
+    let late = &at(5000, &["s2 check_our_lease warning 79 last_success 4921"])[..];
+    let both_lost = &at(5000, &["s1 check_our_lease failed 80", "s2 check_our_lease failed 80"])[..];
+    let a_lost = &at(5000, &["s1 check_our_lease failed 80"])[..];
+    let a_joins = &at(5500, &["s3 lockspace A:1:/dev/A:0", "s3 host 1 2 5500 hv1"])[..];
+    let a_is_late = &at(5700, &["s3 renewal error -202 delta_length 10 last_success 5680"])[..];
+    let restart = &at(5010, &["sanlock daemon started 3.8.5 host abc"])[..];
+    let just_now = &at(5990, &["s2 renewal error -202 delta_length 10 last_success 5975"])[..];
+
+    let over = (0, &["That is over"][..]);
+    let lacks_b = (3, &["shows no renewal in B.", "!That is over", "!shut down"][..]);
+    let lacks_one = (3, &["does not show that every lockspace", "!That is over"][..]);
+    for (log, lockspaces, (exit, said)) in [
+        (&[name_b, late][..], &[a, b][..], over),
+        (&[name_b, late], &[a, b_again], over),
+        (&[name_b, late], &[a], lacks_b),
+        (&[name_b, late], &[], lacks_b),
+        (&[name_b, late, restart], &[&joined("A", 2, 5100, 5995)], lacks_b),
+        (&[name_b, late, a_lost], &[a_again], lacks_b),
+        (&[late], &[a, b], over),
+        (&[late], &[a, b_again], over),
+        (&[late], &[a], lacks_one),
+        (&[just_now], &[a, &joined("B", 2, 100, 5975)], (1, &["!That is over"])),
+        (&[both_lost], &[a_again, b_again], over),
+        (&[both_lost], &[a_again], lacks_one),
+        (&[name_a, both_lost], &[a_again], lacks_one),
+        (&[name_a, both_lost, a_joins], &[a_again], lacks_one),
+        (&[name_a, both_lost, a_joins], &[a_again, b_again], over),
+        (&[a_lost, a_joins, a_is_late], &[a_again], over),
+    ] {
+        let status = format!("daemon hv1\n    use_watchdog=1\n    monotime=6000\n{}", lockspaces.concat());
+        let files = [("hv1.status", &status[..]), ("sanlock.log", &log.concat())];
+        check(&with_files("each-lockspace", &files, "hv1.status sanlock.log"), exit, said);
+    }
+}
+
+#[test]
 fn the_lines_that_people_bring_are_explained() {
     let avc = "type=AVC msg=audit(1773032406.1:5): avc:  denied  { sigkill } for  pid=1816 comm=\"sanlock\" \
                scontext=system_u:system_r:sanlock_t:s0-s0:c0.c1023 tcontext=system_u:system_r:svirt_t:s0 tclass=process";

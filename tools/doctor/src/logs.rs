@@ -15,6 +15,7 @@ use inputs::{Source, Unreadable};
 use lease_core::printable::shown;
 use present::{Present, is_in_doubt};
 use std::collections::{BTreeMap, BTreeSet};
+use text::list::listed;
 use text::number::counted;
 
 /// After each so many bytes of a log, the caller learns that the reading goes on.
@@ -311,7 +312,10 @@ impl Reading<'_> {
         let has_ended = event.iter().any(|message| message.sequel.is_some());
         let can_end = is_trouble(event[0]) && (is_grave || has_ended || OF_AN_OUTAGE.contains(&event[0].id));
         let present = match self.status.filter(|_| can_end) {
-            Some(status) => Present::of(status, &event, &self.answer.lost, is_only_searched),
+            Some(status) => {
+                let troubled = self.log.explainer.clone().troubled();
+                Present::of(status, &event, &self.answer.lost, &troubled, is_only_searched)
+            }
             None if is_only_searched && has_ended && !is_in_doubt(&event) && self.answer.lost.is_empty() => {
                 Present::Recovered
             }
@@ -339,9 +343,25 @@ impl Reading<'_> {
                               volume of the group is active here: `leaselab explain start-locks` has the commands";
                 Finding::wrong(kind, place, what).advise(advice)
             }
+            Present::Unaccounted { names } => {
+                let advice = "check that `sanlock client status` lists each lockspace that the host should have. If one \
+                              is missing, the trouble is not over";
+                Finding::open(kind, place, past_story(&event, &unaccounted(&names), self.detail)).advise(advice)
+            }
         });
         found
     }
+}
+
+/// Says what a later status lacks. `names` are the missing lockspaces, as far as the log names them.
+fn unaccounted(names: &[String]) -> String {
+    if names.is_empty() {
+        return "The host's status is later, but does not show that every lockspace of this trouble is back."
+            .to_owned();
+    }
+    let names = names.iter().map(|name| shown(name).to_string()).collect::<Vec<_>>();
+    let names = listed(&names.iter().map(String::as_str).collect::<Vec<_>>());
+    format!("The host's status is later, but shows no renewal in {names}.")
 }
 
 /// Returns the notes that keep the kinds of 0.3.0, which had a finding for each message of an event.

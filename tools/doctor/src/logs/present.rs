@@ -2,15 +2,16 @@
 
 use crate::status::daemon::number;
 use crate::status::lockspace::Health;
-use explain::{Explanation, Sequel};
+use explain::{Explanation, Sequel, Troubled};
 use inputs::status::{Joined, Status};
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 /// The log and the status in one folder were collected within this time, in seconds.
 const COLLECTION_MAX: u64 = 600;
 
 /// What a status says about an event in the log of its host.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Present {
     /// There is no status, or it may be older than the event.
     Unknown,
@@ -18,6 +19,11 @@ pub(super) enum Present {
     Failing,
     /// The host has lost a lockspace, and is not in it again.
     NotJoined,
+    /// The status lacks a lockspace that was in trouble, or may. The host may also have left it on purpose.
+    Unaccounted {
+        /// Those whose names the log states.
+        names: Vec<String>,
+    },
     /// The event is over.
     Recovered,
 }
@@ -30,7 +36,13 @@ pub(super) fn is_in_doubt(event: &[&Explanation]) -> bool {
 impl Present {
     /// Judges an `event`, whose most telling message comes first. `lost` has the lockspaces that the log does not show
     /// as joined again. `is_beside`: whether the log was found in the folder of the status.
-    pub(super) fn of(status: &Status, event: &[&Explanation], lost: &BTreeSet<String>, is_beside: bool) -> Present {
+    pub(super) fn of(
+        status: &Status,
+        event: &[&Explanation],
+        lost: &BTreeSet<String>,
+        troubled: &[Troubled],
+        is_beside: bool,
+    ) -> Present {
         let Some(now) = number(&status.daemon, "monotime") else { return Present::Unknown };
         let sequel = event.iter().filter_map(|message| message.sequel).max().filter(|_| !is_in_doubt(event));
         let last = event.iter().filter_map(|message| message.clock).max();
@@ -53,17 +65,66 @@ impl Present {
         let any_since = |key: &str, clock: Option<u64>| {
             sound.iter().any(|joined| has_booted || number(&joined.keys, key).is_some_and(|at| Some(at) >= clock))
         };
-        if lost.is_empty() && !is_in_doubt(event) {
-            let is_over = sequel.is_some() || any_since("renewal_last_success", last);
-            return if is_over { Present::Recovered } else { Present::Unknown };
+        let has_loss = !lost.is_empty() || is_in_doubt(event);
+        if has_loss {
+            let is_back = |name: &String| sound.iter().any(|joined: &&Joined| joined.name == *name);
+            let mut named = lost.iter().filter(|name| !name.is_empty()).peekable();
+            // After a boot, the host need not have the same lockspaces as before.
+            let has_joined = match named.peek() {
+                Some(_) if !has_booted => named.all(is_back),
+                _ => any_since("acquire_last_success", event[0].clock),
+            };
+            if !has_joined {
+                return Present::NotJoined;
+            }
         }
-        let is_back = |name: &String| sound.iter().any(|joined: &&Joined| joined.name == *name);
-        let mut named = lost.iter().filter(|name| !name.is_empty()).peekable();
-        // After a boot, the host need not have the same lockspaces as before.
-        let has_joined = match named.peek() {
-            Some(_) if !has_booted => named.all(is_back),
-            _ => any_since("acquire_last_success", event[0].clock),
-        };
-        if has_joined { Present::Recovered } else { Present::NotJoined }
+        if sequel.is_some() {
+            return Present::Recovered;
+        }
+        if !has_booted && let Some(unsettled) = unsettled(&sound, troubled) {
+            return unsettled;
+        }
+        if has_loss || any_since("renewal_last_success", last) { Present::Recovered } else { Present::Unknown }
     }
+}
+
+/// Looks for each `troubled` lockspace among the `sound` ones of a status of the same boot. `None`: each is there, and
+/// was renewed since its trouble.
+fn unsettled(sound: &[&Joined], troubled: &[Troubled]) -> Option<Present> {
+    let is_since = |joined: &Joined, key, troubled: &Troubled| {
+        number(&joined.keys, key).is_some_and(|at| Some(at) >= troubled.clock)
+    };
+    // Those with the fewest candidates choose first: the named ones, and then the latest.
+    let mut troubled = troubled.iter().collect::<Vec<_>>();
+    troubled.sort_by_key(|troubled| (troubled.name.is_none(), Reverse(troubled.clock)));
+    let mut unclaimed = sound.to_vec();
+    let mut missing = Vec::new();
+    let mut are_renewed = true;
+    for troubled in troubled {
+        let has_its_tag = |joined: &&Joined| {
+            let has_its_name = troubled.name.as_ref().is_none_or(|name| joined.name == *name);
+            has_its_name && troubled.space_id.is_some() && number(&joined.keys, "space_id") == troubled.space_id
+        };
+        let may_be_its_return = |joined: &&Joined| match &troubled.name {
+            Some(name) => joined.name == *name,
+            None => is_since(joined, "acquire_last_success", troubled),
+        };
+        // A lockspace that has kept its tag can also be the return of an earlier one.
+        let joined = if let Some(kept) = sound.iter().copied().find(has_its_tag) {
+            kept
+        } else if let Some(index) = unclaimed.iter().position(may_be_its_return) {
+            unclaimed.remove(index)
+        } else {
+            missing.push(troubled.name.clone());
+            continue;
+        };
+        are_renewed &= is_since(joined, "renewal_last_success", troubled);
+    }
+    if !are_renewed {
+        return Some(Present::Unknown);
+    }
+    if missing.is_empty() {
+        return None;
+    }
+    Some(Present::Unaccounted { names: missing.into_iter().flatten().collect() })
 }

@@ -1,0 +1,55 @@
+//! Remembers the lockspaces that a host's log leaves late or lost, so that a status can be checked for each.
+
+use crate::course::NAMES_MAX;
+
+/// A lockspace that was late or lost in the last boot of a log, which does not show that it has recovered.
+#[doc(hidden)]
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Troubled {
+    /// `None`: no line states it, as in a journal or a rotated log.
+    pub name: Option<String>,
+    /// The number in its tag, such as 3 for `s3`. `None`: the daemon that gave it the tag has ended.
+    pub space_id: Option<u64>,
+    /// When its last trouble was logged, in seconds since the host booted.
+    pub clock: Option<u64>,
+}
+
+/// The troubled lockspaces of one host, each name once.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Troubles(Vec<Troubled>);
+
+fn space_id(tag: &str) -> Option<u64> {
+    tag.strip_prefix('s')?.parse().ok()
+}
+
+impl Troubles {
+    pub(crate) fn add(&mut self, tag: &str, name: Option<&str>, clock: Option<u64>) {
+        let Some(space_id) = space_id(tag) else { return };
+        self.end(tag, name);
+        if self.0.len() < NAMES_MAX {
+            self.0.push(Troubled { name: name.map(str::to_owned), space_id: Some(space_id), clock });
+        }
+    }
+
+    /// Forgets the lockspace with this tag, and its earlier joins under the same name.
+    pub(crate) fn end(&mut self, tag: &str, name: Option<&str>) {
+        if let Some(space_id) = space_id(tag) {
+            self.0.retain(|troubled| troubled.space_id != Some(space_id));
+        }
+        if name.is_some() {
+            self.0.retain(|troubled| troubled.name.as_deref() != name);
+        }
+    }
+
+    /// A new daemon numbers its lockspaces from the start.
+    pub(crate) fn forget_tags(&mut self) {
+        for troubled in &mut self.0 {
+            troubled.space_id = None;
+        }
+    }
+
+    pub(crate) fn all(&self) -> &[Troubled] {
+        &self.0
+    }
+}
