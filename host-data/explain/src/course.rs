@@ -5,7 +5,7 @@
 
 use crate::line::Head;
 use crate::recognise::Hit;
-use crate::troubled::{Troubled, Troubles};
+use crate::troubled::Troubles;
 use std::collections::{BTreeMap, BTreeSet};
 
 const DAY: u64 = 86_400;
@@ -215,16 +215,16 @@ impl Course {
     }
 
     fn note_trouble(&mut self, head: &Head, hit: &Hit, lockspace: Option<&str>) {
-        let tag = hit.space.as_deref().unwrap_or_default();
-        match hit.entry.id {
-            id if OF_A_LOSS.contains(&id) || ENDED_BY_A_RENEWAL.contains(&id) => {
-                self.troubles.add(tag, lockspace, head.clock);
+        let (id, tag) = (hit.entry.id, hit.space.as_deref().unwrap_or_default());
+        let is_lost = OF_A_LOSS.contains(&id) || self.lost_tags.contains(tag);
+        match (id, lockspace) {
+            _ if OF_A_LOSS.contains(&id) || ENDED_BY_A_RENEWAL.contains(&id) => {
+                self.troubles.add(tag, lockspace, head.clock, is_lost);
             }
-            "daemon-started" | "daemon-started-again" => self.troubles.forget_tags(),
-            // The entry stays, or this lockspace could pass for the return of the one without a name.
-            _ if self.is_in_doubt() && lockspace.is_some() => {}
-            "renewed" if !self.lost_tags.contains(tag) => self.troubles.end(tag, lockspace),
-            "joined" | "host-seen" if self.joining.contains(tag) => self.troubles.end(tag, lockspace),
+            ("daemon-started" | "daemon-started-again", _) => self.troubles.forget_tags(),
+            ("joins", Some(name)) => self.troubles.join(name),
+            ("renewed", _) if !is_lost => self.troubles.end(tag, lockspace),
+            ("joined" | "host-seen", _) if self.joining.contains(tag) => self.troubles.end(tag, lockspace),
             _ => {}
         }
     }
@@ -394,7 +394,12 @@ impl Courses {
         self.0.values().flat_map(|(_, course)| course.lost.iter().cloned()).collect()
     }
 
-    pub(crate) fn troubled(&self) -> Vec<Troubled> {
-        self.0.values().flat_map(|(_, course)| course.troubles.all()).cloned().collect()
+    pub(crate) fn troubles(self) -> Troubles {
+        let mut all = Troubles::default();
+        for (_, course) in self.0.into_values() {
+            all.lockspaces.extend(course.troubles.lockspaces);
+            all.joined.extend(course.troubles.joined);
+        }
+        all
     }
 }

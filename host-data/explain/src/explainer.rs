@@ -16,7 +16,7 @@ use crate::table::{
 };
 use crate::template::{Values, depends_on, fill};
 use crate::timing::{IoTimeout, Timings, Watchdog};
-use crate::troubled::Troubled;
+use crate::troubled::Troubles;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -384,9 +384,9 @@ impl Explainer {
 
     /// Returns the lockspaces that the lines leave late or lost, on any host.
     #[doc(hidden)]
-    pub fn troubled(mut self) -> Vec<Troubled> {
+    pub fn troubles(mut self) -> Troubles {
         self.finish_line();
-        self.courses.troubled()
+        self.courses.troubles()
     }
 
     /// Returns the entry that explains a kind of message, given what the other lines say.

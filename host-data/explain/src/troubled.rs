@@ -1,6 +1,7 @@
 //! Remembers the lockspaces that a host's log leaves late or lost, so that a status can be checked for each.
 
 use crate::course::NAMES_MAX;
+use std::collections::BTreeSet;
 
 /// A lockspace that was late or lost in the last boot of a log, which does not show that it has recovered.
 #[doc(hidden)]
@@ -13,43 +14,57 @@ pub struct Troubled {
     pub space_id: Option<u64>,
     /// When its last trouble was logged, in seconds since the host booted.
     pub clock: Option<u64>,
+    is_lost: bool,
 }
 
-/// The troubled lockspaces of one host, each name once.
+/// What a log leaves for a status to show.
+#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Troubles(Vec<Troubled>);
+#[non_exhaustive]
+pub struct Troubles {
+    /// Each name is here once.
+    pub lockspaces: Vec<Troubled>,
+    /// The names in the log's joins. None of them can be the return of a lockspace that is still without a name.
+    pub joined: BTreeSet<String>,
+}
 
 fn space_id(tag: &str) -> Option<u64> {
     tag.strip_prefix('s')?.parse().ok()
 }
 
 impl Troubles {
-    pub(crate) fn add(&mut self, tag: &str, name: Option<&str>, clock: Option<u64>) {
+    pub(crate) fn add(&mut self, tag: &str, name: Option<&str>, clock: Option<u64>, is_lost: bool) {
         let Some(space_id) = space_id(tag) else { return };
         self.end(tag, name);
-        if self.0.len() < NAMES_MAX {
-            self.0.push(Troubled { name: name.map(str::to_owned), space_id: Some(space_id), clock });
+        if self.lockspaces.len() < NAMES_MAX {
+            self.lockspaces.push(Troubled { name: name.map(str::to_owned), space_id: Some(space_id), clock, is_lost });
+        }
+    }
+
+    /// Takes the first join of a name for the return of one lost lockspace without a name.
+    pub(crate) fn join(&mut self, name: &str) {
+        if self.joined.len() >= NAMES_MAX || !self.joined.insert(name.to_owned()) {
+            return;
+        }
+        if let Some(lost) = self.lockspaces.iter_mut().find(|troubled| troubled.is_lost && troubled.name.is_none()) {
+            lost.name = Some(name.to_owned());
         }
     }
 
     /// Forgets the lockspace with this tag, and its earlier joins under the same name.
     pub(crate) fn end(&mut self, tag: &str, name: Option<&str>) {
         if let Some(space_id) = space_id(tag) {
-            self.0.retain(|troubled| troubled.space_id != Some(space_id));
+            self.lockspaces.retain(|troubled| troubled.space_id != Some(space_id));
         }
         if name.is_some() {
-            self.0.retain(|troubled| troubled.name.as_deref() != name);
+            self.lockspaces.retain(|troubled| troubled.name.as_deref() != name);
         }
     }
 
     /// A new daemon numbers its lockspaces from the start.
     pub(crate) fn forget_tags(&mut self) {
-        for troubled in &mut self.0 {
+        for troubled in &mut self.lockspaces {
             troubled.space_id = None;
         }
-    }
-
-    pub(crate) fn all(&self) -> &[Troubled] {
-        &self.0
     }
 }

@@ -206,6 +206,7 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
     let a_lost = &at(5000, &["s1 check_our_lease failed 80"])[..];
     let a_joins = &at(5500, &["s3 lockspace A:1:/dev/A:0", "s3 host 1 2 5500 hv1"])[..];
     let a_is_late = &at(5700, &["s3 renewal error -202 delta_length 10 last_success 5680"])[..];
+    let a_lost_again = &at(5700, &["s3 check_our_lease failed 80"])[..];
     let restart = &at(5010, &["sanlock daemon started 3.8.5 host abc"])[..];
     let just_now = &at(5990, &["s2 renewal error -202 delta_length 10 last_success 5975"])[..];
 
@@ -222,17 +223,41 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
         (&[late], &[a, b], over),
         (&[late], &[a, b_again], over),
         (&[late], &[a], lacks_one),
-        (&[just_now], &[a, &joined("B", 2, 100, 5975)], (1, &["!That is over"])),
+        (&[just_now], &[a, &joined("B", 2, 100, 5975)], lacks_one),
+        (&[just_now], &[&joined("B", 2, 100, 5975)], (1, &["!That is over"])),
         (&[both_lost], &[a_again, b_again], over),
         (&[both_lost], &[a_again], lacks_one),
         (&[name_a, both_lost], &[a_again], lacks_one),
         (&[name_a, both_lost, a_joins], &[a_again], lacks_one),
         (&[name_a, both_lost, a_joins], &[a_again, b_again], over),
         (&[a_lost, a_joins, a_is_late], &[a_again], over),
+        (&[a_lost, a_joins, a_lost_again], &[&joined("A", 4, 5900, 5995)], over),
+        (&[name_a, late, a_lost, a_joins], &[a_again], (3, &["does not show that every lockspace"])),
     ] {
         let status = format!("daemon hv1\n    use_watchdog=1\n    monotime=6000\n{}", lockspaces.concat());
         let files = [("hv1.status", &status[..]), ("sanlock.log", &log.concat())];
         check(&with_files("each-lockspace", &files, "hv1.status sanlock.log"), exit, said);
+    }
+}
+
+#[test]
+fn a_rotated_log_hides_no_loss_of_the_journal() {
+    let of_sanlock = |clock: u32, text: &str| format!("2026-03-09 10:01:20 {clock} [1]: {text}\n");
+    let in_journal = |line: &str| format!("Mar  9 10:01:20 hv1 sanlock[1]: {line}");
+    let [first, second] =
+        [of_sanlock(1000, "s1 check_our_lease failed 80"), of_sanlock(5000, "s2 check_our_lease failed 80")];
+    let late = of_sanlock(5001, "s2 renewal error -202 delta_length 10 last_success 4920");
+    let join = of_sanlock(5500, "s3 lockspace LS:1:/dev/a:0") + &of_sanlock(5520, "s3 host 1 2 5500 hv1");
+    let rejoined = status(1, "3.8.5", "LS", "", "").replace("acquire_last_success=100", "acquire_last_success=5520");
+    let not_joined = status(1, "3.8.5", "other", "", "");
+    for (journal, own, status, exit, said) in [
+        (&[&second, &late][..], format!("{second}{late}{join}"), &rejoined, 0, "sanlock.log and "),
+        (&[&first, &second, &late], format!("{second}{late}{join}"), &rejoined, 3, "every lockspace"),
+        (&[&second, &late], late.clone(), &not_joined, 1, "has not joined again"),
+    ] {
+        let journal = journal.iter().map(|line| in_journal(line)).collect::<String>();
+        let files = [("hv1/hv1.status", &status[..]), ("hv1/journal", &journal), ("hv1/sanlock.log", &own)];
+        check(&with_files("rotated-beside-journal", &files, "hv1"), exit, &[said]);
     }
 }
 

@@ -280,10 +280,12 @@ pub(crate) fn findings(logs: &[Log], files: &[File], detail: Detail) -> Vec<Find
 /// Finds trouble that is among the events of two logs, and returns its index in each. The journal lacks sanlock's
 /// joins, so an outage that is over in sanlock.log need not look so there.
 fn same_event(own: &[Vec<&Explanation>], journal: &[Vec<&Explanation>]) -> Option<(usize, usize)> {
-    let is_same = |one: &Explanation, other: &Explanation| (&one.line, one.clock) == (&other.line, other.clock);
     let mut alike = None;
     for (here, ours) in own.iter().enumerate().filter(|(_, event)| is_trouble(event[0])) {
         for (there, theirs) in journal.iter().enumerate().filter(|(_, event)| is_trouble(event[0])) {
+            if !has_each_loss(own, theirs) {
+                continue;
+            }
             if ours.iter().any(|one| theirs.iter().any(|other| is_same(one, other))) {
                 return Some((here, there));
             }
@@ -294,6 +296,22 @@ fn same_event(own: &[Vec<&Explanation>], journal: &[Vec<&Explanation>]) -> Optio
         }
     }
     alike
+}
+
+fn is_same(one: &Explanation, other: &Explanation) -> bool {
+    (&one.line, one.clock) == (&other.line, other.clock)
+}
+
+/// Whether sanlock.log, with the events `own`, has the losses of an `event` in the journal. A rotated one may not, and
+/// then cannot say that the event is over.
+fn has_each_loss(own: &[Vec<&Explanation>], event: &[&Explanation]) -> bool {
+    let own = own.concat();
+    let mut losses = event.iter().filter(|message| OF_A_LOSS.contains(&message.id));
+    losses.all(|loss| match loss.source {
+        Program::Sanlock => own.iter().any(|ours| is_same(ours, loss) && ours.count >= loss.count),
+        // Other programs report a loss only in the journal.
+        _ => own.iter().any(|ours| OF_A_LOSS.contains(&ours.id)),
+    })
 }
 
 impl Reading<'_> {
@@ -313,8 +331,8 @@ impl Reading<'_> {
         let can_end = is_trouble(event[0]) && (is_grave || has_ended || OF_AN_OUTAGE.contains(&event[0].id));
         let present = match self.status.filter(|_| can_end) {
             Some(status) => {
-                let troubled = self.log.explainer.clone().troubled();
-                Present::of(status, &event, &self.answer.lost, &troubled, is_only_searched)
+                let troubles = self.log.explainer.clone().troubles();
+                Present::of(status, &event, &self.answer.lost, &troubles, is_only_searched)
             }
             None if is_only_searched && has_ended && !is_in_doubt(&event) && self.answer.lost.is_empty() => {
                 Present::Recovered
@@ -344,8 +362,8 @@ impl Reading<'_> {
                 Finding::wrong(kind, place, what).advise(advice)
             }
             Present::Unaccounted { names } => {
-                let advice = "check that `sanlock client status` lists each lockspace that the host should have. If one \
-                              is missing, the trouble is not over";
+                let advice = "check that a new `sanlock client status -D` lists each lockspace that the host should \
+                              have, and give it to `doctor`. If one is missing, the trouble is not over";
                 Finding::open(kind, place, past_story(&event, &unaccounted(&names), self.detail)).advise(advice)
             }
         });

@@ -2,7 +2,7 @@
 
 use crate::status::daemon::number;
 use crate::status::lockspace::Health;
-use explain::{Explanation, Sequel, Troubled};
+use explain::{Explanation, Sequel, Troubled, Troubles};
 use inputs::status::{Joined, Status};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -19,7 +19,7 @@ pub(super) enum Present {
     Failing,
     /// The host has lost a lockspace, and is not in it again.
     NotJoined,
-    /// The status lacks a lockspace that was in trouble, or may. The host may also have left it on purpose.
+    /// The status shows no renewal of a lockspace that was in trouble. The host may have left it on purpose.
     Unaccounted {
         /// Those whose names the log states.
         names: Vec<String>,
@@ -40,7 +40,7 @@ impl Present {
         status: &Status,
         event: &[&Explanation],
         lost: &BTreeSet<String>,
-        troubled: &[Troubled],
+        troubles: &Troubles,
         is_beside: bool,
     ) -> Present {
         let Some(now) = number(&status.daemon, "monotime") else { return Present::Unknown };
@@ -81,50 +81,43 @@ impl Present {
         if sequel.is_some() {
             return Present::Recovered;
         }
-        if !has_booted && let Some(unsettled) = unsettled(&sound, troubled) {
-            return unsettled;
+        let is_over = has_loss || any_since("renewal_last_success", last);
+        // The outage may still go on.
+        if !is_over && !sound.is_empty() {
+            return Present::Unknown;
         }
-        if has_loss || any_since("renewal_last_success", last) { Present::Recovered } else { Present::Unknown }
+        let missing = unrenewed(&sound, troubles);
+        if !has_booted && !missing.is_empty() {
+            let names = missing.iter().filter_map(|troubled| troubled.name.clone()).collect();
+            return Present::Unaccounted { names };
+        }
+        if is_over { Present::Recovered } else { Present::Unknown }
     }
 }
 
-/// Looks for each `troubled` lockspace among the `sound` ones of a status of the same boot. `None`: each is there, and
-/// was renewed since its trouble.
-fn unsettled(sound: &[&Joined], troubled: &[Troubled]) -> Option<Present> {
-    let is_since = |joined: &Joined, key, troubled: &Troubled| {
-        number(&joined.keys, key).is_some_and(|at| Some(at) >= troubled.clock)
-    };
-    // Those with the fewest candidates choose first: the named ones, and then the latest.
-    let mut troubled = troubled.iter().collect::<Vec<_>>();
-    troubled.sort_by_key(|troubled| (troubled.name.is_none(), Reverse(troubled.clock)));
+/// Returns the troubled lockspaces that are not among the `sound` ones of a status of the same boot, or that were not
+/// renewed since their trouble.
+fn unrenewed<'a>(sound: &[&Joined], troubles: &'a Troubles) -> Vec<&'a Troubled> {
     let mut unclaimed = sound.to_vec();
+    unclaimed.retain(|joined| !troubles.joined.contains(&joined.name));
+    // The latest trouble has the fewest joins after it, so it chooses first.
+    let mut lockspaces = troubles.lockspaces.iter().collect::<Vec<_>>();
+    lockspaces.sort_by_key(|troubled| Reverse(troubled.clock));
     let mut missing = Vec::new();
-    let mut are_renewed = true;
-    for troubled in troubled {
-        let has_its_tag = |joined: &&Joined| {
-            let has_its_name = troubled.name.as_ref().is_none_or(|name| joined.name == *name);
-            has_its_name && troubled.space_id.is_some() && number(&joined.keys, "space_id") == troubled.space_id
-        };
-        let may_be_its_return = |joined: &&Joined| match &troubled.name {
+    for troubled in lockspaces {
+        let is_since = |joined: &Joined, key| number(&joined.keys, key).is_some_and(|at| Some(at) >= troubled.clock);
+        let is_same = |joined: &&Joined| match &troubled.name {
             Some(name) => joined.name == *name,
-            None => is_since(joined, "acquire_last_success", troubled),
+            None => troubled.space_id.is_some() && number(&joined.keys, "space_id") == troubled.space_id,
         };
-        // A lockspace that has kept its tag can also be the return of an earlier one.
-        let joined = if let Some(kept) = sound.iter().copied().find(has_its_tag) {
-            kept
-        } else if let Some(index) = unclaimed.iter().position(may_be_its_return) {
-            unclaimed.remove(index)
-        } else {
-            missing.push(troubled.name.clone());
-            continue;
-        };
-        are_renewed &= is_since(joined, "renewal_last_success", troubled);
+        let mut found = sound.iter().copied().find(is_same);
+        if found.is_none() && troubled.name.is_none() {
+            let rejoin = unclaimed.iter().position(|joined| is_since(joined, "acquire_last_success"));
+            found = rejoin.map(|index| unclaimed.remove(index));
+        }
+        if !found.is_some_and(|joined| is_since(joined, "renewal_last_success")) {
+            missing.push(troubled);
+        }
     }
-    if !are_renewed {
-        return Some(Present::Unknown);
-    }
-    if missing.is_empty() {
-        return None;
-    }
-    Some(Present::Unaccounted { names: missing.into_iter().flatten().collect() })
+    missing
 }
