@@ -141,6 +141,7 @@ fn elapsed(from: u32, to: u32) -> u64 {
 pub(crate) struct Course {
     booted: u64,
     rejoined: u64,
+    last_loss: u64,
     /// The last loss of a lockspace whose name is unknown.
     unnamed_loss: u64,
     renewed: u64,
@@ -216,14 +217,17 @@ impl Course {
 
     fn note_trouble(&mut self, head: &Head, hit: &Hit, lockspace: Option<&str>) {
         let (id, tag) = (hit.entry.id, hit.space.as_deref().unwrap_or_default());
-        let is_lost = OF_A_LOSS.contains(&id) || self.lost_tags.contains(tag);
-        match (id, lockspace) {
+        match (id, lockspace.zip(head.clock)) {
             _ if OF_A_LOSS.contains(&id) || ENDED_BY_A_RENEWAL.contains(&id) => {
-                self.troubles.add(tag, lockspace, head.clock, is_lost);
+                // The host has joined since its boot, and need not have the same lockspaces as before.
+                if self.last_loss < self.booted {
+                    self.lost.clear();
+                }
+                self.troubles.add(tag, lockspace, head.clock);
             }
             ("daemon-started" | "daemon-started-again", _) => self.troubles.forget_tags(),
-            ("joins", Some(name)) => self.troubles.join(name),
-            ("renewed", _) if !is_lost => self.troubles.end(tag, lockspace),
+            ("joins", Some((name, clock))) => self.troubles.join(name, clock),
+            ("renewed", _) if !self.lost_tags.contains(tag) => self.troubles.end(tag, lockspace),
             ("joined" | "host-seen", _) if self.joining.contains(tag) => self.troubles.end(tag, lockspace),
             _ => {}
         }
@@ -236,6 +240,7 @@ impl Course {
                 let of_wdmd = hit.value("client").and_then(|name| name.strip_prefix("sanlock_")?.split(':').next());
                 let of_lvm = hit.value("vg").map(|group| format!("lvm_{group}"));
                 let name = lockspace.or(of_wdmd).map(str::to_owned).or(of_lvm);
+                self.last_loss = at.line;
                 if name.is_none() {
                     self.unnamed_loss = at.line;
                 }
@@ -398,7 +403,7 @@ impl Courses {
         let mut all = Troubles::default();
         for (_, course) in self.0.into_values() {
             all.lockspaces.extend(course.troubles.lockspaces);
-            all.joined.extend(course.troubles.joined);
+            all.first_joins.extend(course.troubles.first_joins);
         }
         all
     }

@@ -1,7 +1,7 @@
 //! Remembers the lockspaces that a host's log leaves late or lost, so that a status can be checked for each.
 
 use crate::course::NAMES_MAX;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 /// A lockspace that was late or lost in the last boot of a log, which does not show that it has recovered.
 #[doc(hidden)]
@@ -14,7 +14,6 @@ pub struct Troubled {
     pub space_id: Option<u64>,
     /// When its last trouble was logged, in seconds since the host booted.
     pub clock: Option<u64>,
-    is_lost: bool,
 }
 
 /// What a log leaves for a status to show.
@@ -24,8 +23,8 @@ pub struct Troubled {
 pub struct Troubles {
     /// Each name is here once.
     pub lockspaces: Vec<Troubled>,
-    /// The names in the log's joins. None of them can be the return of a lockspace that is still without a name.
-    pub joined: BTreeSet<String>,
+    /// When the log first has a join of each name, in seconds since the host booted.
+    pub first_joins: BTreeMap<String, u64>,
 }
 
 fn space_id(tag: &str) -> Option<u64> {
@@ -33,21 +32,17 @@ fn space_id(tag: &str) -> Option<u64> {
 }
 
 impl Troubles {
-    pub(crate) fn add(&mut self, tag: &str, name: Option<&str>, clock: Option<u64>, is_lost: bool) {
+    pub(crate) fn add(&mut self, tag: &str, name: Option<&str>, clock: Option<u64>) {
         let Some(space_id) = space_id(tag) else { return };
         self.end(tag, name);
         if self.lockspaces.len() < NAMES_MAX {
-            self.lockspaces.push(Troubled { name: name.map(str::to_owned), space_id: Some(space_id), clock, is_lost });
+            self.lockspaces.push(Troubled { name: name.map(str::to_owned), space_id: Some(space_id), clock });
         }
     }
 
-    /// Takes the first join of a name for the return of one lost lockspace without a name.
-    pub(crate) fn join(&mut self, name: &str) {
-        if self.joined.len() >= NAMES_MAX || !self.joined.insert(name.to_owned()) {
-            return;
-        }
-        if let Some(lost) = self.lockspaces.iter_mut().find(|troubled| troubled.is_lost && troubled.name.is_none()) {
-            lost.name = Some(name.to_owned());
+    pub(crate) fn join(&mut self, name: &str, clock: u64) {
+        if self.first_joins.len() < NAMES_MAX {
+            self.first_joins.entry(name.to_owned()).or_insert(clock);
         }
     }
 

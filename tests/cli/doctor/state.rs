@@ -207,6 +207,8 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
     let a_joins = &at(5500, &["s3 lockspace A:1:/dev/A:0", "s3 host 1 2 5500 hv1"])[..];
     let a_is_late = &at(5700, &["s3 renewal error -202 delta_length 10 last_success 5680"])[..];
     let a_lost_again = &at(5700, &["s3 check_our_lease failed 80"])[..];
+    let b_lost = &at(5000, &["s2 check_our_lease failed 80"])[..];
+    let boot = &at(20, &["sanlock daemon started 3.8.5 host abc"])[..];
     let restart = &at(5010, &["sanlock daemon started 3.8.5 host abc"])[..];
     let just_now = &at(5990, &["s2 renewal error -202 delta_length 10 last_success 5975"])[..];
 
@@ -223,10 +225,14 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
         (&[late], &[a, b], over),
         (&[late], &[a, b_again], over),
         (&[late], &[a], lacks_one),
+        (&[late, a_joins], &[a_again], over),
         (&[just_now], &[a, &joined("B", 2, 100, 5975)], lacks_one),
         (&[just_now], &[&joined("B", 2, 100, 5975)], (1, &["!That is over"])),
         (&[both_lost], &[a_again, b_again], over),
         (&[both_lost], &[a_again], lacks_one),
+        (&[both_lost], &[&joined("A", 1, 5500, 5995)], lacks_one),
+        (&[name_a, a_lost, boot, name_b, late], &[b], over),
+        (&[name_a, a_lost, boot, name_b, b_lost], &[b_again], over),
         (&[name_a, both_lost], &[a_again], lacks_one),
         (&[name_a, both_lost, a_joins], &[a_again], lacks_one),
         (&[name_a, both_lost, a_joins], &[a_again, b_again], over),

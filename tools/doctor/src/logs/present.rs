@@ -99,23 +99,28 @@ impl Present {
 /// renewed since their trouble.
 fn unrenewed<'a>(sound: &[&Joined], troubles: &'a Troubles) -> Vec<&'a Troubled> {
     let mut unclaimed = sound.to_vec();
-    unclaimed.retain(|joined| !troubles.joined.contains(&joined.name));
     // The latest trouble has the fewest joins after it, so it chooses first.
     let mut lockspaces = troubles.lockspaces.iter().collect::<Vec<_>>();
     lockspaces.sort_by_key(|troubled| Reverse(troubled.clock));
     let mut missing = Vec::new();
     for troubled in lockspaces {
-        let is_since = |joined: &Joined, key| number(&joined.keys, key).is_some_and(|at| Some(at) >= troubled.clock);
-        let is_same = |joined: &&Joined| match &troubled.name {
-            Some(name) => joined.name == *name,
-            None => troubled.space_id.is_some() && number(&joined.keys, "space_id") == troubled.space_id,
+        let is_since = |clock: Option<u64>| clock.is_some() && clock >= troubled.clock;
+        let is_new = |joined: &&Joined| {
+            let first_join = troubles.first_joins.get(&joined.name).copied();
+            is_since(first_join.or(number(&joined.keys, "acquire_last_success")))
         };
-        let mut found = sound.iter().copied().find(is_same);
-        if found.is_none() && troubled.name.is_none() {
-            let rejoin = unclaimed.iter().position(|joined| is_since(joined, "acquire_last_success"));
-            found = rejoin.map(|index| unclaimed.remove(index));
-        }
-        if !found.is_some_and(|joined| is_since(joined, "renewal_last_success")) {
+        // A new lockspace can have the same tag only from another daemon.
+        let has_kept_tag = |joined: &&Joined| {
+            troubled.space_id.is_some() && number(&joined.keys, "space_id") == troubled.space_id && !is_new(joined)
+        };
+        let found = if let Some(name) = &troubled.name {
+            sound.iter().copied().find(|joined| joined.name == *name)
+        } else if let Some(kept) = sound.iter().copied().find(has_kept_tag) {
+            Some(kept)
+        } else {
+            unclaimed.iter().position(is_new).map(|index| unclaimed.remove(index))
+        };
+        if !found.is_some_and(|joined| is_since(number(&joined.keys, "renewal_last_success"))) {
             missing.push(troubled);
         }
     }
