@@ -5,7 +5,7 @@
 
 use crate::line::Head;
 use crate::recognise::Hit;
-use crate::troubled::Troubles;
+use crate::troubled::{Lockspaces, Record, State, Tag, Troubles};
 use std::collections::{BTreeMap, BTreeSet};
 
 const DAY: u64 = 86_400;
@@ -141,23 +141,11 @@ fn elapsed(from: u32, to: u32) -> u64 {
 pub(crate) struct Course {
     booted: u64,
     rejoined: u64,
-    last_loss: u64,
-    /// The last loss of a lockspace whose name is unknown.
-    unnamed_loss: u64,
     renewed: u64,
-    /// The tag of each lockspace that is late, but not lost, with the id of each message since its last renewal. Only a
-    /// boot removes the empty tag, which stands for a line without one, and for the lockspaces of an earlier daemon.
-    late: BTreeSet<(String, &'static str)>,
-    /// The tags that this daemon has lost since it last had all its lockspaces. Their trouble ends with a join.
-    lost_tags: BTreeSet<String>,
-    troubles: Troubles,
+    lockspaces: Lockspaces,
     /// The time of day and the uptime in sanlock's last line of this boot.
     clocks: Option<(Option<u32>, u64)>,
     alarm: Option<Mark>,
-    /// The lockspaces that are lost, and not joined again. An empty name stands for those that no line names.
-    lost: BTreeSet<String>,
-    /// The tags of the joins that have begun since the last loss.
-    joining: BTreeSet<String>,
     shutdown: Option<Mark>,
     disarmed: Option<Mark>,
     /// The kernel's last `watchdog did not stop` without an alarm.
@@ -190,10 +178,7 @@ impl Course {
     /// Notes a boot. Returns whether it follows a reset.
     pub(crate) fn boot(&mut self, at: Mark) -> bool {
         (self.booted, self.first_start, self.clocks, self.disarmed) = (at.line, 0, None, None);
-        self.joining.clear();
-        self.late.clear();
-        self.lost_tags.clear();
-        self.troubles = Troubles::default();
+        self.lockspaces.boot();
         self.alarm.take().is_some_and(|alarm| at.follows(alarm, RESET_TO_BOOT_MAX))
     }
 
@@ -208,86 +193,38 @@ impl Course {
         } else if REPRIEVES.contains(&id) {
             self.alarm = None;
         }
-        self.note_trouble(head, hit, lockspace);
-        self.note_loss_or_join(at, hit, lockspace);
-        self.note_renewal(at, hit);
+        self.note_lockspace(at, head, hit, lockspace);
         self.note_shutdown(at, hit);
         self.note_start(at, hit);
     }
 
-    fn note_trouble(&mut self, head: &Head, hit: &Hit, lockspace: Option<&str>) {
-        let (id, tag) = (hit.entry.id, hit.space.as_deref().unwrap_or_default());
-        match (id, lockspace.zip(head.clock)) {
-            _ if OF_A_LOSS.contains(&id) || ENDED_BY_A_RENEWAL.contains(&id) => {
-                // The host has joined since its boot, and need not have the same lockspaces as before.
-                if self.last_loss < self.booted {
-                    self.lost.clear();
-                }
-                self.troubles.add(tag, lockspace, head.clock);
-            }
-            ("daemon-started" | "daemon-started-again", _) => self.troubles.forget_tags(),
-            ("joins", Some((name, clock))) => self.troubles.join(name, clock),
-            ("renewed", _) if !self.lost_tags.contains(tag) => self.troubles.end(tag, lockspace),
-            ("joined" | "host-seen", _) if self.joining.contains(tag) => self.troubles.end(tag, lockspace),
-            _ => {}
-        }
-    }
-
-    fn note_loss_or_join(&mut self, at: Mark, hit: &Hit, lockspace: Option<&str>) {
-        let tag = hit.space.as_deref().unwrap_or_default();
+    fn note_lockspace(&mut self, at: Mark, head: &Head, hit: &Hit, name: Option<&str>) {
+        let (tag, clock) = (Tag::read(hit.space.as_deref()), head.clock);
         match hit.entry.id {
-            id if OF_A_LOSS.contains(&id) && self.lost.len() < NAMES_MAX => {
+            id if OF_A_LOSS.contains(&id) => {
                 let of_wdmd = hit.value("client").and_then(|name| name.strip_prefix("sanlock_")?.split(':').next());
                 let of_lvm = hit.value("vg").map(|group| format!("lvm_{group}"));
-                let name = lockspace.or(of_wdmd).map(str::to_owned).or(of_lvm);
-                self.last_loss = at.line;
-                if name.is_none() {
-                    self.unnamed_loss = at.line;
-                }
-                self.lost.insert(name.unwrap_or_default());
-                self.joining.clear();
+                let name = name.or(of_wdmd).map(str::to_owned).or(of_lvm);
+                self.lockspaces.add(Record { tag, name, clock, state: State::Lost });
             }
-            "joins" if !self.lost.is_empty() && self.joining.len() < NAMES_MAX => {
-                self.joining.insert(tag.to_owned());
+            id if ENDED_BY_A_RENEWAL.contains(&id) => {
+                let state = State::Late(BTreeSet::from([id]));
+                self.lockspaces.add(Record { tag, name: name.map(str::to_owned), clock, state });
             }
-            // sanlock lists the hosts of a lockspace after its first renewal there.
-            "joined" | "host-seen" if self.joining.remove(tag) => {
-                self.lost.retain(|name| !name.is_empty() && Some(name.as_str()) != lockspace);
-                if self.lost.is_empty() {
-                    self.rejoined = at.line;
-                    self.alarm = self.alarm.filter(|_| self.is_in_doubt());
-                    self.lost_tags.clear();
-                }
-            }
-            _ => {}
-        }
-    }
-
-    /// Whether a lost lockspace may still be missing, whatever the host has joined in this boot.
-    fn is_in_doubt(&self) -> bool {
-        self.unnamed_loss > self.booted
-    }
-
-    fn note_renewal(&mut self, at: Mark, hit: &Hit) {
-        let tag = hit.space.as_deref().unwrap_or_default();
-        match hit.entry.id {
-            id if ENDED_BY_A_RENEWAL.contains(&id) && !self.lost_tags.contains(tag) => {
-                let tag = if self.late.len() < NAMES_MAX { tag } else { "" };
-                self.late.insert((tag.to_owned(), id));
-            }
-            "daemon-started" | "daemon-started-again" => {
-                self.late = self.late.iter().map(|(_, id)| (String::new(), *id)).collect();
-                self.lost_tags.clear();
-            }
-            _ if tag.is_empty() => {}
-            id if OF_A_LOSS.contains(&id) && self.lost_tags.len() < NAMES_MAX => {
-                self.late.retain(|(late, _)| late != tag);
-                self.lost_tags.insert(tag.to_owned());
-            }
-            "renewed" if self.late.iter().any(|(late, _)| late == tag) => {
-                self.late.retain(|(late, _)| late != tag);
-                if self.late.is_empty() && self.lost.is_empty() {
+            "daemon-started" | "daemon-started-again" => self.lockspaces.restart(),
+            "renewed" => {
+                let is_over = self.lockspaces.renew(tag, name);
+                if is_over {
                     self.renewed = at.line;
+                }
+            }
+            "joins" => self.lockspaces.begin_join(tag, name, clock),
+            // sanlock lists the hosts of a lockspace after its first renewal there.
+            "joined" | "host-seen" => {
+                let is_over = self.lockspaces.finish_join(tag, name);
+                if is_over {
+                    self.rejoined = at.line;
+                    self.alarm = self.alarm.filter(|_| self.lockspaces.is_in_doubt());
                 }
             }
             _ => {}
@@ -339,11 +276,11 @@ impl Course {
         if self.booted >= at.line && (is_of_lockspace || ENDED_BY_A_BOOT.contains(&id)) {
             return Some(Sequel::Booted);
         }
-        if self.late.iter().any(|(_, logged)| *logged == id) {
+        if self.lockspaces.is_late_with(id) {
             return None;
         }
         if self.rejoined > at.line && is_of_lockspace {
-            return Some(if self.is_in_doubt() { Sequel::Uncertain } else { Sequel::Rejoined });
+            return Some(if self.lockspaces.is_in_doubt() { Sequel::Uncertain } else { Sequel::Rejoined });
         }
         (self.renewed > at.line && ENDED_BY_A_RENEWAL.contains(&id)).then_some(Sequel::Renewed)
     }
@@ -396,14 +333,13 @@ impl Courses {
 
     /// Returns the lockspaces that any host has lost, and not joined again.
     pub(crate) fn lost(&self) -> BTreeSet<String> {
-        self.0.values().flat_map(|(_, course)| course.lost.iter().cloned()).collect()
+        self.0.values().flat_map(|(_, course)| course.lockspaces.lost()).collect()
     }
 
     pub(crate) fn troubles(self) -> Troubles {
         let mut all = Troubles::default();
         for (_, course) in self.0.into_values() {
-            all.lockspaces.extend(course.troubles.lockspaces);
-            all.first_joins.extend(course.troubles.first_joins);
+            course.lockspaces.add_to(&mut all);
         }
         all
     }

@@ -1,7 +1,11 @@
-//! Remembers the lockspaces that a host's log leaves late or lost, so that a status can be checked for each.
+//! Remembers the lockspaces that a host's log leaves late or lost.
+//!
+//! Trouble belongs to one lockspace, and only a line about the same lockspace ends it: a renewal if it was late, and a
+//! join if it was lost. Two lines are about the same lockspace if they have the same name, or the same tag from the
+//! same daemon. If a line has neither, only a boot or a status can show that its trouble is over.
 
 use crate::course::NAMES_MAX;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A lockspace that was late or lost in the last boot of a log, which does not show that it has recovered.
 #[doc(hidden)]
@@ -27,39 +31,169 @@ pub struct Troubles {
     pub first_joins: BTreeMap<String, u64>,
 }
 
-fn space_id(tag: &str) -> Option<u64> {
-    tag.strip_prefix('s')?.parse().ok()
+/// The tag, such as `s3`, that sanlock gives to each join.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Tag {
+    /// The line has none, like those of wdmd and lvmlockd.
+    Missing,
+    Current(u64),
+    OfEndedDaemon,
 }
 
-impl Troubles {
-    pub(crate) fn add(&mut self, tag: &str, name: Option<&str>, clock: Option<u64>) {
-        let Some(space_id) = space_id(tag) else { return };
-        self.end(tag, name);
-        if self.lockspaces.len() < NAMES_MAX {
-            self.lockspaces.push(Troubled { name: name.map(str::to_owned), space_id: Some(space_id), clock });
-        }
+impl Tag {
+    pub(crate) fn read(text: Option<&str>) -> Tag {
+        text.and_then(|text| text.strip_prefix('s')?.parse().ok()).map_or(Tag::Missing, Tag::Current)
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum State {
+    /// Has the id of each message since the last renewal.
+    Late(BTreeSet<&'static str>),
+    Lost,
+    /// It has no name, and the host has joined some lockspace since the loss.
+    MaybeBack,
+    /// The host need not join it again, so the first trouble after the boot replaces it.
+    LostBeforeBoot,
+}
+
+/// The trouble of one join of a lockspace.
+#[derive(Clone, Debug)]
+pub(crate) struct Record {
+    pub(crate) tag: Tag,
+    pub(crate) name: Option<String>,
+    /// When it was last logged, in seconds since the host booted.
+    pub(crate) clock: Option<u64>,
+    pub(crate) state: State,
+}
+
+impl Record {
+    fn is_late(&self) -> bool {
+        matches!(self.state, State::Late(_))
     }
 
-    pub(crate) fn join(&mut self, name: &str, clock: u64) {
-        if self.first_joins.len() < NAMES_MAX {
+    fn is_lost(&self) -> bool {
+        matches!(self.state, State::Lost | State::LostBeforeBoot)
+    }
+
+    fn has_name(&self, name: Option<&str>) -> bool {
+        name.is_some() && self.name.as_deref() == name
+    }
+
+    fn has_tag(&self, tag: Tag) -> bool {
+        matches!(tag, Tag::Current(_)) && self.tag == tag
+    }
+
+    /// Whether a `later` record continues this one. Without tags, it must say the same about the same name.
+    fn is_continued_by(&self, later: &Record) -> bool {
+        let is_alike = self.name == later.name && self.is_late() == later.is_late();
+        self.has_tag(later.tag) || self.tag == Tag::Missing && later.tag == Tag::Missing && is_alike
+    }
+}
+
+/// The open trouble of one host.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Lockspaces {
+    /// The latest comes last.
+    records: Vec<Record>,
+    /// The joins that have begun since the last loss.
+    joining: BTreeSet<Tag>,
+    first_joins: BTreeMap<String, u64>,
+}
+
+impl Lockspaces {
+    pub(crate) fn add(&mut self, mut new: Record) {
+        self.records.retain(|record| record.state != State::LostBeforeBoot);
+        if new.state == State::Lost {
+            self.joining.clear();
+        }
+        if self.records.len() >= NAMES_MAX {
+            (new.tag, new.name) = (Tag::Missing, None);
+        }
+        if let Some(index) = self.records.iter().position(|record| record.is_continued_by(&new)) {
+            new.state = match (self.records.remove(index).state, new.state) {
+                (State::Late(old), State::Late(ids)) => State::Late(&old | &ids),
+                (lost, State::Late(_)) => lost,
+                (_, lost) => lost,
+            };
+        }
+        self.records.push(new);
+    }
+
+    /// Returns whether this renewal has ended the last open trouble.
+    pub(crate) fn renew(&mut self, tag: Tag, name: Option<&str>) -> bool {
+        let before = self.records.len();
+        self.records.retain(|record| !(record.is_late() && (record.has_tag(tag) || record.has_name(name))));
+        self.records.len() < before && !self.records.iter().any(|record| record.is_late() || record.is_lost())
+    }
+
+    pub(crate) fn begin_join(&mut self, tag: Tag, name: Option<&str>, clock: Option<u64>) {
+        if let Some((name, clock)) = name.zip(clock).filter(|_| self.first_joins.len() < NAMES_MAX) {
             self.first_joins.entry(name.to_owned()).or_insert(clock);
         }
+        if self.records.iter().any(Record::is_lost) && self.joining.len() < NAMES_MAX {
+            self.joining.insert(tag);
+        }
     }
 
-    /// Forgets the lockspace with this tag, and its earlier joins under the same name.
-    pub(crate) fn end(&mut self, tag: &str, name: Option<&str>) {
-        if let Some(space_id) = space_id(tag) {
-            self.lockspaces.retain(|troubled| troubled.space_id != Some(space_id));
+    /// Returns whether this join has, or may have, brought back the last lost lockspace.
+    pub(crate) fn finish_join(&mut self, tag: Tag, name: Option<&str>) -> bool {
+        if !self.joining.remove(&tag) {
+            return false;
         }
-        if name.is_some() {
-            self.lockspaces.retain(|troubled| troubled.name.as_deref() != name);
-        }
+        self.records.retain_mut(|record| match record.state {
+            State::Late(_) if record.has_tag(tag) => true,
+            State::Lost if record.name.is_none() => {
+                record.state = State::MaybeBack;
+                true
+            }
+            State::LostBeforeBoot if record.name.is_none() => false,
+            _ => !record.has_name(name),
+        });
+        !self.records.iter().any(Record::is_lost)
     }
 
     /// A new daemon numbers its lockspaces from the start.
-    pub(crate) fn forget_tags(&mut self) {
-        for troubled in &mut self.lockspaces {
-            troubled.space_id = None;
+    pub(crate) fn restart(&mut self) {
+        for record in self.records.iter_mut().filter(|record| record.tag != Tag::Missing) {
+            record.tag = Tag::OfEndedDaemon;
+        }
+    }
+
+    pub(crate) fn boot(&mut self) {
+        let lost = self.records.drain(..).filter(Record::is_lost);
+        let records = lost.map(|record| Record { state: State::LostBeforeBoot, ..record }).collect();
+        *self = Lockspaces { records, ..Lockspaces::default() };
+    }
+
+    /// Whether a lockspace that has logged this message is still late.
+    pub(crate) fn is_late_with(&self, id: &str) -> bool {
+        self.records.iter().any(|record| matches!(&record.state, State::Late(ids) if ids.contains(id)))
+    }
+
+    /// Whether a lost lockspace may still be missing, whatever the host has joined in this boot.
+    pub(crate) fn is_in_doubt(&self) -> bool {
+        let mut nameless = self.records.iter().filter(|record| record.name.is_none());
+        nameless.any(|record| matches!(record.state, State::Lost | State::MaybeBack))
+    }
+
+    /// Returns the names of the lost lockspaces. An empty one stands for those that no line names.
+    pub(crate) fn lost(&self) -> impl Iterator<Item = String> {
+        self.records.iter().filter(|record| record.is_lost()).map(|record| record.name.clone().unwrap_or_default())
+    }
+
+    pub(crate) fn add_to(self, all: &mut Troubles) {
+        all.first_joins.extend(self.first_joins);
+        for Record { tag, name, clock, state } in self.records {
+            let space_id = match tag {
+                // sanlock has its own line about each such trouble.
+                Tag::Missing => continue,
+                _ if state == State::LostBeforeBoot => continue,
+                Tag::Current(space_id) => Some(space_id),
+                Tag::OfEndedDaemon => None,
+            };
+            all.lockspaces.retain(|earlier| name.is_none() || earlier.name != name);
+            all.lockspaces.push(Troubled { name, space_id, clock });
         }
     }
 }

@@ -366,6 +366,9 @@ fn an_outage_is_over_when_each_late_lease_is_renewed() {
         (&[late_1, "s1 check_our_lease failed 80", renewed_1], false),
         (&[late_1, started, renewed_1], false),
         (&["s1 lockspace LS1:1:/dev/a:0", late_1, started, "s1 lockspace LS2:1:/dev/b:0", renewed_1], false),
+        (&["s1 lockspace LS1:1:/dev/a:0", late_1, started, "s1 lockspace LS1:1:/dev/a:0", renewed_1], true),
+        (&["s1 lockspace LS1:1:/dev/a:0", late_1, "s2 lockspace LS1:1:/dev/a:0", renewed_2], true),
+        (&["s1 lockspace LS1:1:/dev/a:0", late_1, "s2 lockspace LS2:1:/dev/b:0", renewed_2], false),
     ] {
         let text = unwrapped(&explain::text::answer(&answer(&logged(lines))));
         assert_eq!(text.contains("That is over"), is_over, "{lines:?}\n{text}");
