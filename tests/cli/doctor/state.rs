@@ -179,7 +179,7 @@ fn a_join_proves_nothing_if_the_lost_lockspace_has_no_name() {
     for (beside, log, exit, said) in [
         (("hv1/sanlock.conf", settings), &log(5000, &[name, loss, join]), 0, "has joined again since"),
         (("hv1/sanlock.conf", settings), &rotated, 1, doubt),
-        (("hv1/hv1.status", &new_join), &rotated, 0, "the host's status is later"),
+        (("hv1/hv1.status", &new_join), &rotated, 0, "That is probably over"),
         (("hv1/hv1.status", &old_join), &rotated, 1, "has not joined again"),
         (("hv1/hv1.status", &new_join), &log(6030, &[loss, join]), 1, doubt),
     ] {
@@ -213,6 +213,7 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
     let just_now = &at(5990, &["s2 renewal error -202 delta_length 10 last_success 5975"])[..];
 
     let over = (0, &["That is over"][..]);
+    let guessed = (0, &["That is probably over", "!That is over"][..]);
     let lacks_b = (3, &["shows no renewal in B.", "!That is over", "!shut down"][..]);
     let lacks_one = (3, &["does not show that every lockspace", "!That is over"][..]);
     for (log, lockspaces, (exit, said)) in [
@@ -223,21 +224,24 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
         (&[name_b, late, restart], &[&joined("A", 2, 5100, 5995)], lacks_b),
         (&[name_b, late, a_lost], &[a_again], lacks_b),
         (&[late], &[a, b], over),
-        (&[late], &[a, b_again], over),
+        (&[late], &[a, b_again], guessed),
         (&[late], &[a], lacks_one),
-        (&[late, a_joins], &[a_again], over),
+        (&[late, a_joins], &[a_again], guessed),
+        (&[late, restart], &[&joined("A", 1, 5100, 5995)], lacks_one),
+        (&[a_lost, restart], &[&joined("B", 1, 5100, 5995)], lacks_one),
+        (&[name_a, a_lost, restart], &[&joined("A", 1, 5100, 5995)], over),
         (&[just_now], &[a, &joined("B", 2, 100, 5975)], lacks_one),
         (&[just_now], &[&joined("B", 2, 100, 5975)], (1, &["!That is over"])),
-        (&[both_lost], &[a_again, b_again], over),
+        (&[both_lost], &[a_again, b_again], guessed),
         (&[both_lost], &[a_again], lacks_one),
         (&[both_lost], &[&joined("A", 1, 5500, 5995)], lacks_one),
         (&[name_a, a_lost, boot, name_b, late], &[b], over),
         (&[name_a, a_lost, boot, name_b, b_lost], &[b_again], over),
         (&[name_a, both_lost], &[a_again], lacks_one),
         (&[name_a, both_lost, a_joins], &[a_again], lacks_one),
-        (&[name_a, both_lost, a_joins], &[a_again, b_again], over),
-        (&[a_lost, a_joins, a_is_late], &[a_again], over),
-        (&[a_lost, a_joins, a_lost_again], &[&joined("A", 4, 5900, 5995)], over),
+        (&[name_a, both_lost, a_joins], &[a_again, b_again], guessed),
+        (&[a_lost, a_joins, a_is_late], &[a_again], guessed),
+        (&[a_lost, a_joins, a_lost_again], &[&joined("A", 4, 5900, 5995)], guessed),
         (&[name_a, late, a_lost, a_joins], &[a_again], (3, &["does not show that every lockspace"])),
     ] {
         let status = format!("daemon hv1\n    use_watchdog=1\n    monotime=6000\n{}", lockspaces.concat());

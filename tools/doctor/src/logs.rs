@@ -352,6 +352,11 @@ impl Reading<'_> {
                 let lead = lead.unwrap_or("That is over: the host's status is later, and shows no such trouble.");
                 Finding::note(kind, place, past_story(&event, lead, self.detail))
             }
+            Present::ProbablyRecovered => {
+                let lead = "That is probably over: the host's status shows a later join. But the log does not name \
+                            the lockspace, so check that the status lists each one that the host should have.";
+                Finding::note(kind, place, past_story(&event, lead, self.detail))
+            }
             Present::NotJoined => {
                 let lead = ending(&event).filter(|_| !is_in_doubt(&event));
                 let lead = lead.map_or(String::new(), |lead| format!("{lead} "));

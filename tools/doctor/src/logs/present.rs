@@ -24,6 +24,8 @@ pub(super) enum Present {
         /// Those whose names the log states.
         names: Vec<String>,
     },
+    /// The event is over, unless the join that was taken for the return of a nameless lockspace was of another.
+    ProbablyRecovered,
     /// The event is over.
     Recovered,
 }
@@ -86,23 +88,34 @@ impl Present {
         if !is_over && !sound.is_empty() {
             return Present::Unknown;
         }
-        let missing = unrenewed(&sound, troubles);
-        if !has_booted && !missing.is_empty() {
+        let Returns { missing, has_guess } = if has_booted { Returns::default() } else { returns(&sound, troubles) };
+        if !missing.is_empty() {
             let names = missing.iter().filter_map(|troubled| troubled.name.clone()).collect();
             return Present::Unaccounted { names };
         }
-        if is_over { Present::Recovered } else { Present::Unknown }
+        match (is_over, has_guess) {
+            (false, _) => Present::Unknown,
+            (true, true) => Present::ProbablyRecovered,
+            (true, false) => Present::Recovered,
+        }
     }
 }
 
-/// Returns the troubled lockspaces that are not among the `sound` ones of a status of the same boot, or that were not
-/// renewed since their trouble.
-fn unrenewed<'a>(sound: &[&Joined], troubles: &'a Troubles) -> Vec<&'a Troubled> {
+#[derive(Default)]
+struct Returns<'a> {
+    /// The lockspaces that the status lacks, or that were not renewed since their trouble.
+    missing: Vec<&'a Troubled>,
+    /// Whether a lockspace was found by neither its name nor its tag.
+    has_guess: bool,
+}
+
+/// Looks for each troubled lockspace among the `sound` ones of a status of the same boot.
+fn returns<'a>(sound: &[&Joined], troubles: &'a Troubles) -> Returns<'a> {
     let mut unclaimed = sound.to_vec();
     // The latest trouble has the fewest joins after it, so it chooses first.
     let mut lockspaces = troubles.lockspaces.iter().collect::<Vec<_>>();
     lockspaces.sort_by_key(|troubled| Reverse(troubled.clock));
-    let mut missing = Vec::new();
+    let mut returns = Returns::default();
     for troubled in lockspaces {
         let is_since = |clock: Option<u64>| clock.is_some() && clock >= troubled.clock;
         let is_new = |joined: &&Joined| {
@@ -117,12 +130,16 @@ fn unrenewed<'a>(sound: &[&Joined], troubles: &'a Troubles) -> Vec<&'a Troubled>
             sound.iter().copied().find(|joined| joined.name == *name)
         } else if let Some(kept) = sound.iter().copied().find(has_kept_tag) {
             Some(kept)
+        } else if troubled.space_id.is_none() {
+            // A new daemon joins each lockspace anew, so no join points to this one.
+            None
         } else {
+            returns.has_guess = true;
             unclaimed.iter().position(is_new).map(|index| unclaimed.remove(index))
         };
         if !found.is_some_and(|joined| is_since(number(&joined.keys, "renewal_last_success"))) {
-            missing.push(troubled);
+            returns.missing.push(troubled);
         }
     }
-    missing
+    returns
 }
