@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Troubled {
     /// `None`: no line states it, as in a journal or a rotated log.
     pub name: Option<String>,
-    /// The number in its tag, such as 3 for `s3`. `None`: the daemon that gave it the tag has ended.
+    /// The number in its tag, such as 3 for `s3`. `None`: no tag identifies it, as after a restart of sanlock.
     pub space_id: Option<u64>,
     /// When its last trouble was logged, in seconds since the host booted.
     pub clock: Option<u64>,
@@ -37,7 +37,8 @@ pub(crate) enum Tag {
     /// The line has none, like those of wdmd and lvmlockd.
     Missing,
     Current(u64),
-    OfEndedDaemon,
+    /// The daemon that gave it has ended, or there are too many records to remember it.
+    Void,
 }
 
 impl Tag {
@@ -87,7 +88,7 @@ impl Record {
     /// Whether a `later` record continues this one. Without tags, it must say the same about the same name.
     fn is_continued_by(&self, later: &Record) -> bool {
         let is_alike = self.name == later.name && self.is_late() == later.is_late();
-        self.has_tag(later.tag) || self.tag == Tag::Missing && later.tag == Tag::Missing && is_alike
+        self.has_tag(later.tag) || self.tag == later.tag && is_alike
     }
 }
 
@@ -108,7 +109,7 @@ impl Lockspaces {
             self.joining.clear();
         }
         if self.records.len() >= NAMES_MAX {
-            (new.tag, new.name) = (Tag::Missing, None);
+            (new.tag, new.name) = (Tag::Void, None);
         }
         if let Some(index) = self.records.iter().position(|record| record.is_continued_by(&new)) {
             new.state = match (self.records.remove(index).state, new.state) {
@@ -156,7 +157,7 @@ impl Lockspaces {
     /// A new daemon numbers its lockspaces from the start.
     pub(crate) fn restart(&mut self) {
         for record in self.records.iter_mut().filter(|record| record.tag != Tag::Missing) {
-            record.tag = Tag::OfEndedDaemon;
+            record.tag = Tag::Void;
         }
     }
 
@@ -184,13 +185,14 @@ impl Lockspaces {
 
     pub(crate) fn add_to(self, all: &mut Troubles) {
         all.first_joins.extend(self.first_joins);
+        let has_loss_of_sanlock = self.records.iter().any(|record| record.tag != Tag::Missing && !record.is_late());
         for Record { tag, name, clock, state } in self.records {
             let space_id = match tag {
-                // sanlock has its own line about each such trouble.
-                Tag::Missing => continue,
                 _ if state == State::LostBeforeBoot => continue,
+                // `lost` has the name, or the line repeats what sanlock has logged.
+                Tag::Missing if name.is_some() || has_loss_of_sanlock => continue,
                 Tag::Current(space_id) => Some(space_id),
-                Tag::OfEndedDaemon => None,
+                Tag::Missing | Tag::Void => None,
             };
             all.lockspaces.retain(|earlier| name.is_none() || earlier.name != name);
             all.lockspaces.push(Troubled { name, space_id, clock });

@@ -210,6 +210,18 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
     let b_lost = &at(5000, &["s2 check_our_lease failed 80"])[..];
     let boot = &at(20, &["sanlock daemon started 3.8.5 host abc"])[..];
     let restart = &at(5010, &["sanlock daemon started 3.8.5 host abc"])[..];
+    let wdmd_names_a = "wdmd[5]: test failed rem 59 now 5000 ping 4990 close 4995 renewal 4920 expire 5000 client 7 \
+                        sanlock_A:1\n";
+    let crowd = (10..266).map(|tag| {
+        at(
+            1000,
+            &[
+                &format!("s{tag} lockspace A:1:/dev/A:0"),
+                &format!("s{tag} check_our_lease warning 60 last_success 940"),
+            ],
+        )
+    });
+    let crowd = &crowd.collect::<String>()[..];
     let just_now = &at(5990, &["s2 renewal error -202 delta_length 10 last_success 5975"])[..];
 
     let over = (0, &["That is over"][..]);
@@ -228,6 +240,10 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
         (&[late], &[a], lacks_one),
         (&[late, a_joins], &[a_again], guessed),
         (&[late, restart], &[&joined("A", 1, 5100, 5995)], lacks_one),
+        (&[a_lost], &[&joined("B", 1, 5100, 5995)], lacks_one),
+        (&[a_lost, wdmd_names_a, restart], &[&joined("A", 1, 5100, 5995)], over),
+        (&[both_lost, wdmd_names_a, restart], &[&joined("A", 1, 5100, 5995), &joined("C", 2, 5100, 5995)], lacks_one),
+        (&[name_b, crowd, b_lost], &[a_again], lacks_one),
         (&[a_lost, restart], &[&joined("B", 1, 5100, 5995)], lacks_one),
         (&[name_a, a_lost, restart], &[&joined("A", 1, 5100, 5995)], over),
         (&[just_now], &[a, &joined("B", 2, 100, 5975)], lacks_one),
@@ -248,6 +264,21 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
         let files = [("hv1.status", &status[..]), ("sanlock.log", &log.concat())];
         check(&with_files("each-lockspace", &files, "hv1.status sanlock.log"), exit, said);
     }
+}
+
+#[test]
+fn a_past_loss_in_a_searched_log_hides_no_late_lease() {
+    let late = "Mar  9 10:30:00 hv1 sanlock[1]: 2026-03-09 10:30:00 1660 [1]: s1 check_our_lease warning 79 \
+                last_success 1581\n";
+    let files = [("hv1/sanlock.conf", "our_host_name = hv1\n"), ("hv1/messages", &(case("b3.log") + late))];
+    check(&with_files("late-after-reset", &files, "hv1"), 1, &["for 79 s", "!nothing is wrong now"]);
+}
+
+#[test]
+fn another_lockspace_ends_no_loss_that_only_lvm_has_logged() {
+    let loss = "Mar  9 10:01:20 hv1 lvm[9]: LV data/vm1 lock failed: storage failed for sanlock leases\n";
+    let files = [("hv1/hv1.status", &status(1, "3.8.5", "lvm_other", "", "")[..]), ("hv1/journal", loss)];
+    check(&with_files("loss-of-lvm", &files, "hv1"), 3, &["every lockspace", "!That is over"]);
 }
 
 #[test]

@@ -320,20 +320,23 @@ impl Reading<'_> {
         event.sort_by_key(|message| rank(message));
         let is_grave = event.iter().any(|message| OF_A_LOSS.contains(&message.id) || OF_A_RESET.contains(&message.id));
         let is_only_searched = self.log.is_only_searched;
-        if is_only_searched && !is_grave {
+        let has_ended = event.iter().any(|message| message.sequel.is_some());
+        let troubles = || self.log.explainer.clone().troubles();
+        // To report only a loss that is over would hide that the next one is near.
+        let follows_a_loss = || {
+            let has_loss = self.answer.explanations.iter().any(|message| OF_A_LOSS.contains(&message.id));
+            has_loss && !has_ended && OF_AN_OUTAGE.contains(&event[0].id) && !troubles().lockspaces.is_empty()
+        };
+        if is_only_searched && !is_grave && !follows_a_loss() {
             return Vec::new();
         }
         // A lack of space is routine while lvmlockd formats leases, but the storage may really be full.
         if self.detail == Detail::Brief && !is_trouble(event[0]) && event[0].id != "io-no-space" {
             return Vec::new();
         }
-        let has_ended = event.iter().any(|message| message.sequel.is_some());
         let can_end = is_trouble(event[0]) && (is_grave || has_ended || OF_AN_OUTAGE.contains(&event[0].id));
         let present = match self.status.filter(|_| can_end) {
-            Some(status) => {
-                let troubles = self.log.explainer.clone().troubles();
-                Present::of(status, &event, &self.answer.lost, &troubles, is_only_searched)
-            }
+            Some(status) => Present::of(status, &event, &self.answer.lost, &troubles(), is_only_searched),
             None if is_only_searched && has_ended && !is_in_doubt(&event) && self.answer.lost.is_empty() => {
                 Present::Recovered
             }
@@ -368,7 +371,8 @@ impl Reading<'_> {
             }
             Present::Unaccounted { names } => {
                 let advice = "check that a new `sanlock client status -D` lists each lockspace that the host should \
-                              have, and give it to `doctor`. If one is missing, the trouble is not over";
+                              have, and give it to `doctor` with the whole sanlock.log, which names them. If one is \
+                              missing, the trouble is not over";
                 Finding::open(kind, place, past_story(&event, &unaccounted(&names), self.detail)).advise(advice)
             }
         });

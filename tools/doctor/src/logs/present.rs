@@ -88,7 +88,8 @@ impl Present {
         if !is_over && !sound.is_empty() {
             return Present::Unknown;
         }
-        let Returns { missing, has_guess } = if has_booted { Returns::default() } else { returns(&sound, troubles) };
+        let Returns { missing, has_guess } =
+            if has_booted { Returns::default() } else { returns(&sound, lost, troubles) };
         if !missing.is_empty() {
             let names = missing.iter().filter_map(|troubled| troubled.name.clone()).collect();
             return Present::Unaccounted { names };
@@ -110,11 +111,15 @@ struct Returns<'a> {
 }
 
 /// Looks for each troubled lockspace among the `sound` ones of a status of the same boot.
-fn returns<'a>(sound: &[&Joined], troubles: &'a Troubles) -> Returns<'a> {
+fn returns<'a>(sound: &[&Joined], lost: &BTreeSet<String>, troubles: &'a Troubles) -> Returns<'a> {
     let mut unclaimed = sound.to_vec();
     // The latest trouble has the fewest joins after it, so it chooses first.
     let mut lockspaces = troubles.lockspaces.iter().collect::<Vec<_>>();
     lockspaces.sort_by_key(|troubled| Reverse(troubled.clock));
+    // wdmd and lvmlockd name a lost lockspace for which sanlock's line has only the tag.
+    let is_named_by_others = |joined: &Joined| {
+        lost.contains(&joined.name) && troubles.lockspaces.iter().all(|own| own.name.as_ref() != Some(&joined.name))
+    };
     let mut returns = Returns::default();
     for troubled in lockspaces {
         let is_since = |clock: Option<u64>| clock.is_some() && clock >= troubled.clock;
@@ -126,11 +131,18 @@ fn returns<'a>(sound: &[&Joined], troubles: &'a Troubles) -> Returns<'a> {
         let has_kept_tag = |joined: &&Joined| {
             troubled.space_id.is_some() && number(&joined.keys, "space_id") == troubled.space_id && !is_new(joined)
         };
+        let has_earlier_tag = |joined: &&Joined| {
+            number(&joined.keys, "space_id").zip(troubled.space_id).is_some_and(|(new, old)| new <= old)
+        };
+        let has_restarted =
+            troubled.space_id.is_none() || sound.iter().any(|joined| is_new(joined) && has_earlier_tag(joined));
         let found = if let Some(name) = &troubled.name {
             sound.iter().copied().find(|joined| joined.name == *name)
         } else if let Some(kept) = sound.iter().copied().find(has_kept_tag) {
             Some(kept)
-        } else if troubled.space_id.is_none() {
+        } else if let Some(index) = unclaimed.iter().position(|joined| is_new(joined) && is_named_by_others(joined)) {
+            Some(unclaimed.remove(index))
+        } else if has_restarted {
             // A new daemon joins each lockspace anew, so no join points to this one.
             None
         } else {
