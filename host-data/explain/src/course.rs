@@ -136,6 +136,10 @@ fn elapsed(from: u32, to: u32) -> u64 {
     (u64::from(to) + DAY - u64::from(from) % DAY) % DAY
 }
 
+fn volume_group(hit: &Hit) -> Option<&str> {
+    hit.value("vg").or_else(|| hit.value("lv")?.split('/').next())
+}
+
 /// What the lines of one host have shown so far. Plain numbers are those of lines, and zero means never.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Course {
@@ -203,7 +207,7 @@ impl Course {
         match hit.entry.id {
             id if OF_A_LOSS.contains(&id) => {
                 let of_wdmd = hit.value("client").and_then(|name| name.strip_prefix("sanlock_")?.split(':').next());
-                let of_lvm = hit.value("vg").map(|group| format!("lvm_{group}"));
+                let of_lvm = volume_group(hit).map(|group| format!("lvm_{group}"));
                 let name = name.or(of_wdmd).map(str::to_owned).or(of_lvm);
                 self.lockspaces.add(Record { tag, name, clock, state: State::Lost });
             }
@@ -287,7 +291,7 @@ impl Course {
 
     /// Whether a message that looks like trouble is a normal part of a lock start or of a shutdown.
     pub(crate) fn expects(&self, at: Mark, hit: &Hit) -> bool {
-        let group = hit.value("vg").or_else(|| hit.value("lv")?.split('/').next());
+        let group = volume_group(hit);
         let starts = || self.starts.iter().filter(|(name, _)| group.is_none_or(|group| group == *name));
         let is_before_start = starts().any(|(_, start)| start.line > at.line);
         let is_during_start = starts().any(|(_, start)| at.follows(*start, STEP_MAX));

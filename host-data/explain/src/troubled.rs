@@ -108,6 +108,10 @@ impl Lockspaces {
         if new.state == State::Lost {
             self.joining.clear();
         }
+        // Such a line, as of LVM about its global lock, repeats a loss that is known.
+        if new.tag == Tag::Missing && new.name.is_none() && new.is_lost() && self.records.iter().any(Record::is_lost) {
+            return;
+        }
         if self.records.len() >= NAMES_MAX {
             (new.tag, new.name) = (Tag::Void, None);
         }
@@ -185,12 +189,11 @@ impl Lockspaces {
 
     pub(crate) fn add_to(self, all: &mut Troubles) {
         all.first_joins.extend(self.first_joins);
-        let has_loss_of_sanlock = self.records.iter().any(|record| record.tag != Tag::Missing && !record.is_late());
         for Record { tag, name, clock, state } in self.records {
             let space_id = match tag {
                 _ if state == State::LostBeforeBoot => continue,
-                // `lost` has the name, or the line repeats what sanlock has logged.
-                Tag::Missing if name.is_some() || has_loss_of_sanlock => continue,
+                // `lost` has the name.
+                Tag::Missing if name.is_some() => continue,
                 Tag::Current(space_id) => Some(space_id),
                 Tag::Missing | Tag::Void => None,
             };

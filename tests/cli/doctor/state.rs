@@ -270,15 +270,32 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
 fn a_past_loss_in_a_searched_log_hides_no_late_lease() {
     let late = "Mar  9 10:30:00 hv1 sanlock[1]: 2026-03-09 10:30:00 1660 [1]: s1 check_our_lease warning 79 \
                 last_success 1581\n";
-    let files = [("hv1/sanlock.conf", "our_host_name = hv1\n"), ("hv1/messages", &(case("b3.log") + late))];
-    check(&with_files("late-after-reset", &files, "hv1"), 1, &["for 79 s", "!nothing is wrong now"]);
+    let (settings, journal) = (("hv1/sanlock.conf", "our_host_name = hv1\n"), case("b3.log") + late);
+    let (_, own) = late.split_once("]: ").expect("it has the journal's head");
+    let files = [settings, ("hv1/messages", &journal), ("hv1/sanlock.log", own)];
+    for files in [&files[..2], &files] {
+        check(&with_files("late-after-reset", files, "hv1"), 1, &["for 79 s", "!nothing is wrong now"]);
+    }
+    let slow = journal.replace("check_our_lease warning 79 last_success 1581", "delta_renew long write time 11 sec");
+    check(&with_files("slow-after-reset", &[settings, ("hv1/messages", &slow)], "hv1"), 0, &["was reset"]);
 }
 
 #[test]
 fn another_lockspace_ends_no_loss_that_only_lvm_has_logged() {
-    let loss = "Mar  9 10:01:20 hv1 lvm[9]: LV data/vm1 lock failed: storage failed for sanlock leases\n";
-    let files = [("hv1/hv1.status", &status(1, "3.8.5", "lvm_other", "", "")[..]), ("hv1/journal", loss)];
-    check(&with_files("loss-of-lvm", &files, "hv1"), 3, &["every lockspace", "!That is over"]);
+    let of_volume = "Mar  9 10:01:20 hv1 lvm[9]: LV data/vm1 lock failed: storage failed for sanlock leases\n";
+    let of_global = "Mar  9 10:01:20 hv1 lvm[9]: Global lock failed: storage failed for sanlock leases\n";
+    let at = |text: &str| format!("Mar  9 10:01:20 hv1 sanlock[1]: 2026-03-09 10:01:20 50 [1]: {text}\n");
+    let lost = at("s1 lockspace lvm_data:1:/dev/a:0") + &at("s1 check_our_lease failed 80");
+    let rejoined = at("s2 lockspace lvm_data:1:/dev/a:0") + &at("s2 host 1 2 50 hv1");
+    for (log, lockspace, exit, said) in [
+        (of_volume, "lvm_other", 1, "has not joined again"),
+        (of_volume, "lvm_data", 0, "That is over"),
+        (of_global, "lvm_other", 3, "every lockspace"),
+        (&format!("{lost}{of_volume}{of_global}{rejoined}"), "lvm_data", 0, "That is over"),
+    ] {
+        let files = [("hv1/hv1.status", &status(1, "3.8.5", lockspace, "", "")[..]), ("hv1/journal", log)];
+        check(&with_files("loss-of-lvm", &files, "hv1"), exit, &[said]);
+    }
 }
 
 #[test]

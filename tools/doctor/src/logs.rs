@@ -109,7 +109,7 @@ pub(crate) struct Log {
     explainer: Explainer,
     /// The finding that its end is missing.
     pub(crate) cut: Option<Finding>,
-    /// Whether it lay beside other inputs in a folder, so that only lost leases and resets count.
+    /// Whether it lay beside other inputs in a folder, so that only lost leases, resets and their sequel count.
     pub(crate) is_only_searched: bool,
 }
 
@@ -234,6 +234,8 @@ struct Reading<'a> {
     log: &'a Log,
     status: Option<&'a Status>,
     answer: &'a Answer,
+    /// Whether any log of its host has a loss or a reset.
+    has_grave_past: bool,
     detail: Detail,
 }
 
@@ -242,8 +244,12 @@ pub(crate) fn findings(logs: &[Log], files: &[File], detail: Detail) -> Vec<Find
     let statuses = logs.iter().map(|log| log.status(files)).collect::<Vec<_>>();
     let (answers, removed): (Vec<_>, Vec<_>) =
         logs.iter().zip(&statuses).map(|(log, status)| log.answer(*status)).unzip();
-    let reading =
-        |index: usize| Reading { log: &logs[index], status: statuses[index], answer: &answers[index], detail };
+    let reading = |index: usize| {
+        let log = &logs[index];
+        let mut of_host = logs.iter().zip(&answers).filter(|(other, _)| other.origin.is_like(&log.origin));
+        let has_grave_past = of_host.any(|(_, answer)| answer.explanations.iter().any(is_grave));
+        Reading { log, status: statuses[index], answer: &answers[index], has_grave_past, detail }
+    };
     let mut events = answers.iter().map(events).collect::<Vec<_>>();
     let mut found = Vec::new();
     for own in (0..logs.len()).filter(|own| hosts(&answers[*own]).is_empty()) {
@@ -318,14 +324,16 @@ impl Reading<'_> {
     /// Returns the findings about an event, in the light of the host's status. `name` says where it was logged.
     fn judge(self, name: &str, mut event: Vec<&Explanation>) -> Vec<Finding> {
         event.sort_by_key(|message| rank(message));
-        let is_grave = event.iter().any(|message| OF_A_LOSS.contains(&message.id) || OF_A_RESET.contains(&message.id));
+        let is_grave = event.iter().any(|message| is_grave(message));
         let is_only_searched = self.log.is_only_searched;
         let has_ended = event.iter().any(|message| message.sequel.is_some());
         let troubles = || self.log.explainer.clone().troubles();
         // To report only a loss that is over would hide that the next one is near.
+        // Without a status, a single failed renewal is too weak a sign.
         let follows_a_loss = || {
-            let has_loss = self.answer.explanations.iter().any(|message| OF_A_LOSS.contains(&message.id));
-            has_loss && !has_ended && OF_AN_OUTAGE.contains(&event[0].id) && !troubles().lockspaces.is_empty()
+            let can_tell = self.status.is_some() || event.iter().any(|message| message.id == "lease-warning");
+            let is_open_outage = !has_ended && OF_AN_OUTAGE.contains(&event[0].id);
+            self.has_grave_past && can_tell && is_open_outage && !troubles().lockspaces.is_empty()
         };
         if is_only_searched && !is_grave && !follows_a_loss() {
             return Vec::new();
@@ -407,6 +415,10 @@ fn parts(name: &str, event: &[&Explanation]) -> Vec<Finding> {
 /// Returns the position of a message among those of its kind of event. `None`: it is an event of its own.
 fn rank(message: &Explanation) -> Option<usize> {
     EVENTS.iter().find_map(|ids| ids.iter().position(|id| *id == message.id))
+}
+
+fn is_grave(message: &Explanation) -> bool {
+    OF_A_LOSS.contains(&message.id) || OF_A_RESET.contains(&message.id)
 }
 
 fn is_trouble(explanation: &Explanation) -> bool {
