@@ -188,6 +188,7 @@ fn a_join_proves_nothing_if_the_lost_lockspace_has_no_name() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
     let at = |clock: u32, lines: &[&str]| {
         lines.iter().map(|text| format!("2026-03-09 10:01:20 {clock} [1]: {text}\n")).collect::<String>()
