@@ -204,16 +204,20 @@ impl Course {
 
     fn note_lockspace(&mut self, at: Mark, head: &Head, hit: &Hit, name: Option<&str>) {
         let (tag, clock) = (Tag::read(hit.space.as_deref()), head.clock);
+        let of_wdmd = hit.value("client").and_then(|name| name.strip_prefix("sanlock_")?.split(':').next());
+        if let Some((last_renewal, name)) = hit.number("last").zip(of_wdmd) {
+            self.lockspaces.note_wdmd(last_renewal.into(), name);
+        }
         match hit.entry.id {
             id if OF_A_LOSS.contains(&id) => {
-                let of_wdmd = hit.value("client").and_then(|name| name.strip_prefix("sanlock_")?.split(':').next());
                 let of_lvm = volume_group(hit).map(|group| format!("lvm_{group}"));
                 let name = name.or(of_wdmd).map(str::to_owned).or(of_lvm);
-                self.lockspaces.add(Record { tag, name, clock, state: State::Lost });
+                let last_renewal = clock.zip(hit.number("age")).and_then(|(now, age)| now.checked_sub(age.into()));
+                self.lockspaces.add(Record { tag, name, clock, last_renewal, state: State::Lost });
             }
             id if ENDED_BY_A_RENEWAL.contains(&id) => {
                 let state = State::Late(BTreeSet::from([id]));
-                self.lockspaces.add(Record { tag, name: name.map(str::to_owned), clock, state });
+                self.lockspaces.add(Record { tag, name: name.map(str::to_owned), clock, last_renewal: None, state });
             }
             "daemon-started" | "daemon-started-again" => self.lockspaces.restart(),
             "renewed" => {

@@ -3,6 +3,8 @@
 //! Trouble belongs to one lockspace, and only a line about the same lockspace ends it: a renewal if it was late, and a
 //! join if it was lost. Two lines are about the same lockspace if they have the same name, or the same tag from the
 //! same daemon. If a line has neither, only a boot or a status can show that its trouble is over.
+//!
+//! sanlock's line about a loss has no name, and wdmd's has no tag, but both state the time of the last renewal.
 
 use crate::course::NAMES_MAX;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,6 +20,7 @@ pub struct Troubled {
     pub space_id: Option<u64>,
     /// When its last trouble was logged, in seconds since the host booted.
     pub clock: Option<u64>,
+    last_renewal: Option<u64>,
 }
 
 /// What a log leaves for a status to show.
@@ -25,10 +28,40 @@ pub struct Troubled {
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Troubles {
-    /// Each name is here once.
     pub lockspaces: Vec<Troubled>,
     /// When the log first has a join of each name, in seconds since the host booted.
     pub first_joins: BTreeMap<String, u64>,
+    of_wdmd: BTreeSet<(u64, String)>,
+}
+
+impl Troubles {
+    /// Names the lost lockspaces by the warnings of wdmd, in this log and in the host's `journal`. A lockspace that can
+    /// have one of several names is listed with each.
+    pub fn named(mut self, journal: Option<Troubles>) -> Troubles {
+        self.of_wdmd.extend(journal.into_iter().flat_map(|journal| journal.of_wdmd));
+        let mut lockspaces = Vec::new();
+        for troubled in &self.lockspaces {
+            let names = self.possible_names(troubled);
+            if troubled.name.is_some() || names.is_empty() {
+                lockspaces.push(troubled.clone());
+                continue;
+            }
+            for name in names {
+                lockspaces.push(Troubled { name: Some(name.to_owned()), ..troubled.clone() });
+            }
+        }
+        Troubles { lockspaces, ..self }
+    }
+
+    /// Returns wdmd's names with the same last renewal, unless they are too few for the losses with that renewal.
+    fn possible_names(&self, troubled: &Troubled) -> BTreeSet<&str> {
+        // sanlock states an age, and reads the clock again for the head of the line.
+        let is_same = |time: u64| troubled.last_renewal.is_some_and(|own| own.abs_diff(time) <= 1);
+        let warnings = self.of_wdmd.iter().filter(|(time, _)| is_same(*time));
+        let names = warnings.map(|(_, name)| name.as_str()).collect::<BTreeSet<_>>();
+        let losses = self.lockspaces.iter().filter(|other| other.last_renewal.is_some_and(is_same)).count();
+        if names.len() >= losses { names } else { BTreeSet::new() }
+    }
 }
 
 /// The tag, such as `s3`, that sanlock gives to each join.
@@ -65,6 +98,8 @@ pub(crate) struct Record {
     pub(crate) name: Option<String>,
     /// When it was last logged, in seconds since the host booted.
     pub(crate) clock: Option<u64>,
+    /// The last renewal before its loss, on the same clock, according to sanlock.
+    pub(crate) last_renewal: Option<u64>,
     pub(crate) state: State,
 }
 
@@ -100,6 +135,8 @@ pub(crate) struct Lockspaces {
     /// The joins that have begun since the last loss.
     joining: BTreeSet<Tag>,
     first_joins: BTreeMap<String, u64>,
+    /// The time of the last renewal and the name of each lockspace that wdmd has warned of.
+    of_wdmd: BTreeSet<(u64, String)>,
 }
 
 impl Lockspaces {
@@ -113,16 +150,26 @@ impl Lockspaces {
             return;
         }
         if self.records.len() >= NAMES_MAX {
-            (new.tag, new.name) = (Tag::Void, None);
+            (new.tag, new.name, new.last_renewal) = (Tag::Void, None, None);
         }
         if let Some(index) = self.records.iter().position(|record| record.is_continued_by(&new)) {
-            new.state = match (self.records.remove(index).state, new.state) {
+            let old = self.records.remove(index);
+            if old.has_tag(new.tag) {
+                new.last_renewal = new.last_renewal.or(old.last_renewal);
+            }
+            new.state = match (old.state, new.state) {
                 (State::Late(old), State::Late(ids)) => State::Late(&old | &ids),
                 (lost, State::Late(_)) => lost,
                 (_, lost) => lost,
             };
         }
         self.records.push(new);
+    }
+
+    pub(crate) fn note_wdmd(&mut self, last_renewal: u64, name: &str) {
+        if self.of_wdmd.len() < NAMES_MAX {
+            self.of_wdmd.insert((last_renewal, name.to_owned()));
+        }
     }
 
     /// Returns whether this renewal has ended the last open trouble.
@@ -189,7 +236,8 @@ impl Lockspaces {
 
     pub(crate) fn add_to(self, all: &mut Troubles) {
         all.first_joins.extend(self.first_joins);
-        for Record { tag, name, clock, state } in self.records {
+        all.of_wdmd.extend(self.of_wdmd);
+        for Record { tag, name, clock, last_renewal, state } in self.records {
             let space_id = match tag {
                 _ if state == State::LostBeforeBoot => continue,
                 // `lost` has the name.
@@ -198,7 +246,7 @@ impl Lockspaces {
                 Tag::Missing | Tag::Void => None,
             };
             all.lockspaces.retain(|earlier| name.is_none() || earlier.name != name);
-            all.lockspaces.push(Troubled { name, space_id, clock });
+            all.lockspaces.push(Troubled { name, space_id, clock, last_renewal });
         }
     }
 }

@@ -179,7 +179,7 @@ fn a_join_proves_nothing_if_the_lost_lockspace_has_no_name() {
     for (beside, log, exit, said) in [
         (("hv1/sanlock.conf", settings), &log(5000, &[name, loss, join]), 0, "has joined again since"),
         (("hv1/sanlock.conf", settings), &rotated, 1, doubt),
-        (("hv1/hv1.status", &new_join), &rotated, 0, "That is probably over"),
+        (("hv1/hv1.status", &new_join), &rotated, 3, "does not show that every lockspace"),
         (("hv1/hv1.status", &old_join), &rotated, 1, "has not joined again"),
         (("hv1/hv1.status", &new_join), &log(6030, &[loss, join]), 1, doubt),
     ] {
@@ -213,6 +213,17 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
     let restart = &at(5010, &["sanlock daemon started 3.8.5 host abc"])[..];
     let wdmd_names_a = "wdmd[5]: test failed rem 59 now 5000 ping 4990 close 4995 renewal 4920 expire 5000 client 7 \
                         sanlock_A:1\n";
+    let wdmd_warns = |name: &str, renewal: u32| {
+        let expire = renewal + 80;
+        let now = expire - 5;
+        format!(
+            "wdmd[5]: test warning now {now} ping {now} close 0 renewal {renewal} expire {expire} client 7 \
+             sanlock_{name}:1\n"
+        )
+    };
+    let (warns_a, warns_b) = (&wdmd_warns("A", 4920)[..], &wdmd_warns("B", 4919)[..]);
+    let warns_a_again = &wdmd_warns("A", 5620)[..];
+    let b_lost_later = &at(5020, &["s2 check_our_lease failed 80"])[..];
     let crowd = (10..266).map(|tag| {
         at(
             1000,
@@ -226,7 +237,6 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
     let just_now = &at(5990, &["s2 renewal error -202 delta_length 10 last_success 5975"])[..];
 
     let over = (0, &["That is over"][..]);
-    let guessed = (0, &["That is probably over", "!That is over"][..]);
     let lacks_b = (3, &["shows no renewal in B.", "!That is over", "!shut down"][..]);
     let lacks_one = (3, &["does not show that every lockspace", "!That is over"][..]);
     for (log, lockspaces, (exit, said)) in [
@@ -237,28 +247,35 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
         (&[name_b, late, restart], &[&joined("A", 2, 5100, 5995)], lacks_b),
         (&[name_b, late, a_lost], &[a_again], lacks_b),
         (&[late], &[a, b], over),
-        (&[late], &[a, b_again], guessed),
+        (&[late], &[a, b_again], lacks_one),
         (&[late], &[a], lacks_one),
-        (&[late, a_joins], &[a_again], guessed),
+        (&[late, a_joins], &[a_again], lacks_one),
         (&[late, restart], &[&joined("A", 1, 5100, 5995)], lacks_one),
         (&[a_lost], &[&joined("B", 1, 5100, 5995)], lacks_one),
         (&[a_lost, wdmd_names_a, restart], &[&joined("A", 1, 5100, 5995)], over),
         (&[both_lost, wdmd_names_a, restart], &[&joined("A", 1, 5100, 5995), &joined("C", 2, 5100, 5995)], lacks_one),
+        (&[wdmd_names_a, b_lost_later], &[a_again], lacks_one),
+        (&[warns_a, a_lost], &[a_again], over),
+        (&[warns_a, warns_b, both_lost], &[a_again, b_again], over),
+        (&[warns_a, warns_b, both_lost], &[a_again], lacks_b),
+        (&[warns_a, warns_b, b_lost], &[a_again], lacks_b),
+        (&[warns_a, a_lost, warns_a_again, a_lost_again], &[&joined("A", 4, 5900, 5995)], over),
+        (&[warns_a, a_lost, boot, b_lost], &[a_again], lacks_one),
         (&[name_b, crowd, b_lost], &[a_again], lacks_one),
         (&[a_lost, restart], &[&joined("B", 1, 5100, 5995)], lacks_one),
         (&[name_a, a_lost, restart], &[&joined("A", 1, 5100, 5995)], over),
         (&[just_now], &[a, &joined("B", 2, 100, 5975)], lacks_one),
         (&[just_now], &[&joined("B", 2, 100, 5975)], (1, &["!That is over"])),
-        (&[both_lost], &[a_again, b_again], guessed),
+        (&[both_lost], &[a_again, b_again], lacks_one),
         (&[both_lost], &[a_again], lacks_one),
         (&[both_lost], &[&joined("A", 1, 5500, 5995)], lacks_one),
         (&[name_a, a_lost, boot, name_b, late], &[b], over),
         (&[name_a, a_lost, boot, name_b, b_lost], &[b_again], over),
         (&[name_a, both_lost], &[a_again], lacks_one),
         (&[name_a, both_lost, a_joins], &[a_again], lacks_one),
-        (&[name_a, both_lost, a_joins], &[a_again, b_again], guessed),
-        (&[a_lost, a_joins, a_is_late], &[a_again], guessed),
-        (&[a_lost, a_joins, a_lost_again], &[&joined("A", 4, 5900, 5995)], guessed),
+        (&[name_a, both_lost, a_joins], &[a_again, b_again], lacks_one),
+        (&[a_lost, a_joins, a_is_late], &[a_again], lacks_one),
+        (&[a_lost, a_joins, a_lost_again], &[&joined("A", 4, 5900, 5995)], lacks_one),
         (&[name_a, late, a_lost, a_joins], &[a_again], (3, &["does not show that every lockspace"])),
     ] {
         let status = format!("daemon hv1\n    use_watchdog=1\n    monotime=6000\n{}", lockspaces.concat());
@@ -302,16 +319,23 @@ fn another_lockspace_ends_no_loss_that_only_lvm_has_logged() {
 #[test]
 fn a_rotated_log_hides_no_loss_of_the_journal() {
     let of_sanlock = |clock: u32, text: &str| format!("2026-03-09 10:01:20 {clock} [1]: {text}\n");
-    let in_journal = |line: &str| format!("Mar  9 10:01:20 hv1 sanlock[1]: {line}");
+    let in_journal = |line: &str| {
+        let program = if line.starts_with("test ") { "wdmd" } else { "sanlock" };
+        format!("Mar  9 10:01:20 hv1 {program}[1]: {line}")
+    };
     let [first, second] =
         [of_sanlock(1000, "s1 check_our_lease failed 80"), of_sanlock(5000, "s2 check_our_lease failed 80")];
     let late = of_sanlock(5001, "s2 renewal error -202 delta_length 10 last_success 4920");
     let join = of_sanlock(5500, "s3 lockspace LS:1:/dev/a:0") + &of_sanlock(5520, "s3 host 1 2 5500 hv1");
+    let name = of_sanlock(2000, "s2 lockspace LS:1:/dev/a:0");
+    let wdmd = "test warning now 4995 ping 4995 close 0 renewal 4920 expire 5000 client 7 sanlock_LS:1\n".to_owned();
     let rejoined = status(1, "3.8.5", "LS", "", "").replace("acquire_last_success=100", "acquire_last_success=5520");
     let not_joined = status(1, "3.8.5", "other", "", "");
     for (journal, own, status, exit, said) in [
-        (&[&second, &late][..], format!("{second}{late}{join}"), &rejoined, 0, "sanlock.log and "),
-        (&[&first, &second, &late], format!("{second}{late}{join}"), &rejoined, 3, "every lockspace"),
+        (&[&second, &late][..], format!("{name}{second}{late}{join}"), &rejoined, 0, "sanlock.log and "),
+        (&[&second, &late], format!("{second}{late}{join}"), &rejoined, 3, "every lockspace"),
+        (&[&wdmd, &second, &late], format!("{second}{late}{join}"), &rejoined, 0, "sanlock.log and "),
+        (&[&first, &wdmd, &second, &late], format!("{second}{late}{join}"), &rejoined, 3, "every lockspace"),
         (&[&second, &late], late.clone(), &not_joined, 1, "has not joined again"),
     ] {
         let journal = journal.iter().map(|line| in_journal(line)).collect::<String>();

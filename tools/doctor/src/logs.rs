@@ -7,7 +7,7 @@ use crate::claims::{Origin, short};
 use crate::findings::Finding;
 use crate::status::file::File;
 use explain::table::{Severity, Source as Program};
-use explain::{Answer, Explainer, Explanation, OF_A_LOSS, OF_AN_OUTAGE};
+use explain::{Answer, Explainer, Explanation, OF_A_LOSS, OF_AN_OUTAGE, Troubles};
 use inputs::head::{Line, bare};
 use inputs::moment::Calendar;
 use inputs::status::Status;
@@ -232,6 +232,8 @@ fn messages(explainer: Explainer) -> (Answer, Vec<Explanation>) {
 #[derive(Clone, Copy)]
 struct Reading<'a> {
     log: &'a Log,
+    /// The journal that reports the same event as this sanlock.log.
+    journal: Option<&'a Log>,
     status: Option<&'a Status>,
     answer: &'a Answer,
     /// Whether any log of its host has a loss or a reset.
@@ -248,7 +250,7 @@ pub(crate) fn findings(logs: &[Log], files: &[File], detail: Detail) -> Vec<Find
         let log = &logs[index];
         let mut of_host = logs.iter().zip(&answers).filter(|(other, _)| other.origin.is_like(&log.origin));
         let has_grave_past = of_host.any(|(_, answer)| answer.explanations.iter().any(is_grave));
-        Reading { log, status: statuses[index], answer: &answers[index], has_grave_past, detail }
+        Reading { log, journal: None, status: statuses[index], answer: &answers[index], has_grave_past, detail }
     };
     let mut events = answers.iter().map(events).collect::<Vec<_>>();
     let mut found = Vec::new();
@@ -260,7 +262,8 @@ pub(crate) fn findings(logs: &[Log], files: &[File], detail: Detail) -> Vec<Find
         let [journal] = (0..logs.len()).filter(is_journal).collect::<Vec<_>>()[..] else { continue };
         while let Some((here, there)) = same_event(&events[own], &events[journal]) {
             let event = [events[own].remove(here), events[journal].remove(there)].concat();
-            found.extend(reading(own).judge(&format!("{} and {}", logs[own].name, logs[journal].name), event));
+            let both = Reading { journal: Some(&logs[journal]), ..reading(own) };
+            found.extend(both.judge(&format!("{} and {}", logs[own].name, logs[journal].name), event));
         }
     }
     for (index, events) in events.into_iter().enumerate() {
@@ -321,19 +324,23 @@ fn has_each_loss(own: &[Vec<&Explanation>], event: &[&Explanation]) -> bool {
 }
 
 impl Reading<'_> {
+    fn troubles(self) -> Troubles {
+        let of = |log: &Log| log.explainer.clone().troubles();
+        of(self.log).named(self.journal.map(of))
+    }
+
     /// Returns the findings about an event, in the light of the host's status. `name` says where it was logged.
     fn judge(self, name: &str, mut event: Vec<&Explanation>) -> Vec<Finding> {
         event.sort_by_key(|message| rank(message));
         let is_grave = event.iter().any(|message| is_grave(message));
         let is_only_searched = self.log.is_only_searched;
         let has_ended = event.iter().any(|message| message.sequel.is_some());
-        let troubles = || self.log.explainer.clone().troubles();
         // To report only a loss that is over would hide that the next one is near.
         // Without a status, a single failed renewal is too weak a sign.
         let follows_a_loss = || {
             let can_tell = self.status.is_some() || event.iter().any(|message| message.id == "lease-warning");
             let is_open_outage = !has_ended && OF_AN_OUTAGE.contains(&event[0].id);
-            self.has_grave_past && can_tell && is_open_outage && !troubles().lockspaces.is_empty()
+            self.has_grave_past && can_tell && is_open_outage && !self.troubles().lockspaces.is_empty()
         };
         if is_only_searched && !is_grave && !follows_a_loss() {
             return Vec::new();
@@ -344,7 +351,7 @@ impl Reading<'_> {
         }
         let can_end = is_trouble(event[0]) && (is_grave || has_ended || OF_AN_OUTAGE.contains(&event[0].id));
         let present = match self.status.filter(|_| can_end) {
-            Some(status) => Present::of(status, &event, &self.answer.lost, &troubles(), is_only_searched),
+            Some(status) => Present::of(status, &event, &self.answer.lost, &self.troubles(), is_only_searched),
             None if is_only_searched && has_ended && !is_in_doubt(&event) && self.answer.lost.is_empty() => {
                 Present::Recovered
             }
@@ -361,11 +368,6 @@ impl Reading<'_> {
                 let is_reset = event.iter().any(|message| message.id == "host-reset");
                 let lead = if is_reset || self.status.is_none() { ending(&event) } else { None };
                 let lead = lead.unwrap_or("That is over: the host's status is later, and shows no such trouble.");
-                Finding::note(kind, place, past_story(&event, lead, self.detail))
-            }
-            Present::ProbablyRecovered => {
-                let lead = "That is probably over: the host's status shows a later join. But the log does not name \
-                            the lockspace, so check that the status lists each one that the host should have.";
                 Finding::note(kind, place, past_story(&event, lead, self.detail))
             }
             Present::NotJoined => {
@@ -389,7 +391,7 @@ impl Reading<'_> {
 }
 
 /// Says what a later status lacks. `names` are the missing lockspaces, as far as the log names them.
-fn unaccounted(names: &[String]) -> String {
+fn unaccounted(names: &BTreeSet<String>) -> String {
     if names.is_empty() {
         return "The host's status is later, but does not show that every lockspace of this trouble is back."
             .to_owned();

@@ -4,7 +4,6 @@ use crate::status::daemon::number;
 use crate::status::lockspace::Health;
 use explain::{Explanation, Sequel, Troubled, Troubles};
 use inputs::status::{Joined, Status};
-use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 /// The log and the status in one folder were collected within this time, in seconds.
@@ -22,10 +21,8 @@ pub(super) enum Present {
     /// The status shows no renewal of a lockspace that was in trouble. The host may have left it on purpose.
     Unaccounted {
         /// Those whose names the log states.
-        names: Vec<String>,
+        names: BTreeSet<String>,
     },
-    /// The event is over, unless the join that was taken for the return of a nameless lockspace was of another.
-    ProbablyRecovered,
     /// The event is over.
     Recovered,
 }
@@ -88,70 +85,30 @@ impl Present {
         if !is_over && !sound.is_empty() {
             return Present::Unknown;
         }
-        let Returns { missing, has_guess } =
-            if has_booted { Returns::default() } else { returns(&sound, lost, troubles) };
+        let missing =
+            troubles.lockspaces.iter().filter(|troubled| !has_booted && !is_renewed(troubled, &sound, troubles));
+        let missing = missing.collect::<Vec<_>>();
         if !missing.is_empty() {
             let names = missing.iter().filter_map(|troubled| troubled.name.clone()).collect();
             return Present::Unaccounted { names };
         }
-        match (is_over, has_guess) {
-            (false, _) => Present::Unknown,
-            (true, true) => Present::ProbablyRecovered,
-            (true, false) => Present::Recovered,
-        }
+        if is_over { Present::Recovered } else { Present::Unknown }
     }
 }
 
-#[derive(Default)]
-struct Returns<'a> {
-    /// The lockspaces that the status lacks, or that were not renewed since their trouble.
-    missing: Vec<&'a Troubled>,
-    /// Whether a lockspace was found by neither its name nor its tag.
-    has_guess: bool,
-}
-
-/// Looks for each troubled lockspace among the `sound` ones of a status of the same boot.
-fn returns<'a>(sound: &[&Joined], lost: &BTreeSet<String>, troubles: &'a Troubles) -> Returns<'a> {
-    let mut unclaimed = sound.to_vec();
-    // The latest trouble has the fewest joins after it, so it chooses first.
-    let mut lockspaces = troubles.lockspaces.iter().collect::<Vec<_>>();
-    lockspaces.sort_by_key(|troubled| Reverse(troubled.clock));
-    // wdmd and lvmlockd name a lost lockspace for which sanlock's line has only the tag.
-    let is_named_by_others = |joined: &Joined| {
-        lost.contains(&joined.name) && troubles.lockspaces.iter().all(|own| own.name.as_ref() != Some(&joined.name))
+/// Whether a troubled lockspace is among the `sound` ones of a status of the same boot, and was renewed since.
+/// Only its name or its tag identifies it: a later join may be that of any lockspace.
+fn is_renewed(troubled: &Troubled, sound: &[&Joined], troubles: &Troubles) -> bool {
+    let is_since = |clock: Option<u64>| clock.is_some() && clock >= troubled.clock;
+    let has_kept_tag = |joined: &Joined| {
+        // A later join can have the same tag, from another daemon.
+        let first_join = troubles.first_joins.get(&joined.name).copied();
+        let is_new = is_since(first_join.or(number(&joined.keys, "acquire_last_success")));
+        troubled.space_id.is_some() && number(&joined.keys, "space_id") == troubled.space_id && !is_new
     };
-    let mut returns = Returns::default();
-    for troubled in lockspaces {
-        let is_since = |clock: Option<u64>| clock.is_some() && clock >= troubled.clock;
-        let is_new = |joined: &&Joined| {
-            let first_join = troubles.first_joins.get(&joined.name).copied();
-            is_since(first_join.or(number(&joined.keys, "acquire_last_success")))
-        };
-        // A new lockspace can have the same tag only from another daemon.
-        let has_kept_tag = |joined: &&Joined| {
-            troubled.space_id.is_some() && number(&joined.keys, "space_id") == troubled.space_id && !is_new(joined)
-        };
-        let has_earlier_tag = |joined: &&Joined| {
-            number(&joined.keys, "space_id").zip(troubled.space_id).is_some_and(|(new, old)| new <= old)
-        };
-        let has_restarted =
-            troubled.space_id.is_none() || sound.iter().any(|joined| is_new(joined) && has_earlier_tag(joined));
-        let found = if let Some(name) = &troubled.name {
-            sound.iter().copied().find(|joined| joined.name == *name)
-        } else if let Some(kept) = sound.iter().copied().find(has_kept_tag) {
-            Some(kept)
-        } else if let Some(index) = unclaimed.iter().position(|joined| is_new(joined) && is_named_by_others(joined)) {
-            Some(unclaimed.remove(index))
-        } else if has_restarted {
-            // A new daemon joins each lockspace anew, so no join points to this one.
-            None
-        } else {
-            returns.has_guess = true;
-            unclaimed.iter().position(is_new).map(|index| unclaimed.remove(index))
-        };
-        if !found.is_some_and(|joined| is_since(number(&joined.keys, "renewal_last_success"))) {
-            returns.missing.push(troubled);
-        }
-    }
-    returns
+    let found = sound.iter().find(|joined| match &troubled.name {
+        Some(name) => joined.name == *name,
+        None => has_kept_tag(joined),
+    });
+    found.is_some_and(|joined| is_since(number(&joined.keys, "renewal_last_success")))
 }
