@@ -4,7 +4,8 @@
 //! join if it was lost. Two lines are about the same lockspace if they have the same name, or the same tag from the
 //! same daemon. If a line has neither, only a boot or a status can show that its trouble is over.
 //!
-//! sanlock's line about a loss has no name, and wdmd's has no tag, but both state the time of the last renewal.
+//! A status needs the name of a lost lockspace. If no join states it, wdmd's warning does: it states the same last
+//! renewal as sanlock's line about the loss.
 
 use crate::course::NAMES_MAX;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,6 +21,8 @@ pub struct Troubled {
     pub space_id: Option<u64>,
     /// When its last trouble was logged, in seconds since the host booted.
     pub clock: Option<u64>,
+    /// Whether it was lost, and no join has named it. If so, it cannot be a lockspace that the host never left.
+    pub needs_new_join: bool,
     last_renewal: Option<u64>,
 }
 
@@ -31,36 +34,59 @@ pub struct Troubles {
     pub lockspaces: Vec<Troubled>,
     /// When the log first has a join of each name, in seconds since the host booted.
     pub first_joins: BTreeMap<String, u64>,
-    of_wdmd: BTreeSet<(u64, String)>,
+    of_wdmd: LastRenewals,
+    of_sanlock: LastRenewals,
+}
+
+/// Names of lockspaces, each with the time of its last renewal before an outage.
+#[derive(Clone, Debug, Default)]
+struct LastRenewals(BTreeSet<(u64, String)>);
+
+impl LastRenewals {
+    fn add(&mut self, time: u64, name: &str) {
+        self.0.insert((time, name.to_owned()));
+        if self.0.len() > NAMES_MAX {
+            self.0.pop_first();
+        }
+    }
+
+    fn names_at(&self, time: u64) -> impl Iterator<Item = &str> {
+        self.0.iter().filter(move |(own, _)| is_same_time(*own, time)).map(|(_, name)| name.as_str())
+    }
+}
+
+/// sanlock states the age of a renewal, and reads the clock again for the head of the line.
+fn is_same_time(one: u64, other: u64) -> bool {
+    one.abs_diff(other) <= 1
 }
 
 impl Troubles {
-    /// Names the lost lockspaces by the warnings of wdmd, in this log and in the host's `journal`. A lockspace that can
-    /// have one of several names is listed with each.
-    pub fn named(mut self, journal: Option<Troubles>) -> Troubles {
-        self.of_wdmd.extend(journal.into_iter().flat_map(|journal| journal.of_wdmd));
+    /// Names the lost lockspaces by wdmd's warnings in the `logs` of the host. A lockspace that can have one of several
+    /// names is listed with each.
+    pub fn named_by(&self, logs: &[&Troubles]) -> Troubles {
         let mut lockspaces = Vec::new();
         for troubled in &self.lockspaces {
-            let names = self.possible_names(troubled);
-            if troubled.name.is_some() || names.is_empty() {
+            let time = troubled.last_renewal.filter(|_| troubled.name.is_none());
+            let Some(names) = time.and_then(|time| self.possible_names(time, logs)) else {
                 lockspaces.push(troubled.clone());
                 continue;
-            }
+            };
             for name in names {
                 lockspaces.push(Troubled { name: Some(name.to_owned()), ..troubled.clone() });
             }
         }
-        Troubles { lockspaces, ..self }
+        Troubles { lockspaces, ..self.clone() }
     }
 
-    /// Returns wdmd's names with the same last renewal, unless they are too few for the losses with that renewal.
-    fn possible_names(&self, troubled: &Troubled) -> BTreeSet<&str> {
-        // sanlock states an age, and reads the clock again for the head of the line.
-        let is_same = |time: u64| troubled.last_renewal.is_some_and(|own| own.abs_diff(time) <= 1);
-        let warnings = self.of_wdmd.iter().filter(|(time, _)| is_same(*time));
-        let names = warnings.map(|(_, name)| name.as_str()).collect::<BTreeSet<_>>();
-        let losses = self.lockspaces.iter().filter(|other| other.last_renewal.is_some_and(is_same)).count();
-        if names.len() >= losses { names } else { BTreeSet::new() }
+    /// Returns the names for the nameless losses whose last renewal was at this time. `None`: there are too few.
+    fn possible_names<'a>(&self, time: u64, logs: &[&'a Troubles]) -> Option<BTreeSet<&'a str>> {
+        let mut names = logs.iter().flat_map(|log| log.of_wdmd.names_at(time)).collect::<BTreeSet<_>>();
+        for taken in self.of_sanlock.names_at(time) {
+            names.remove(taken);
+        }
+        let nameless = self.lockspaces.iter().filter(|troubled| troubled.name.is_none());
+        let losses = nameless.filter_map(|troubled| troubled.last_renewal).filter(|own| is_same_time(*own, time));
+        (names.len() >= losses.count()).then_some(names)
     }
 }
 
@@ -135,8 +161,10 @@ pub(crate) struct Lockspaces {
     /// The joins that have begun since the last loss.
     joining: BTreeSet<Tag>,
     first_joins: BTreeMap<String, u64>,
-    /// The time of the last renewal and the name of each lockspace that wdmd has warned of.
-    of_wdmd: BTreeSet<(u64, String)>,
+    /// The lockspaces that wdmd has warned of.
+    of_wdmd: LastRenewals,
+    /// The lost lockspaces that a join has named, also if they are back.
+    of_sanlock: LastRenewals,
 }
 
 impl Lockspaces {
@@ -148,6 +176,15 @@ impl Lockspaces {
         // Such a line, as of LVM about its global lock, repeats a loss that is known.
         if new.tag == Tag::Missing && new.name.is_none() && new.is_lost() && self.records.iter().any(Record::is_lost) {
             return;
+        }
+        if let Some((time, name)) = new.last_renewal.zip(new.name.as_deref()) {
+            self.of_sanlock.add(time, name);
+        }
+        // A second loss means that a new daemon has reused the tag. A journal may lack that daemon's start.
+        if let Some(earlier) = self.records.iter_mut().find(|record| record.has_tag(new.tag))
+            && earlier.last_renewal.zip(new.last_renewal).is_some_and(|(one, other)| !is_same_time(one, other))
+        {
+            earlier.tag = Tag::Void;
         }
         if self.records.len() >= NAMES_MAX {
             (new.tag, new.name, new.last_renewal) = (Tag::Void, None, None);
@@ -167,9 +204,7 @@ impl Lockspaces {
     }
 
     pub(crate) fn note_wdmd(&mut self, last_renewal: u64, name: &str) {
-        if self.of_wdmd.len() < NAMES_MAX {
-            self.of_wdmd.insert((last_renewal, name.to_owned()));
-        }
+        self.of_wdmd.add(last_renewal, name);
     }
 
     /// Returns whether this renewal has ended the last open trouble.
@@ -236,7 +271,8 @@ impl Lockspaces {
 
     pub(crate) fn add_to(self, all: &mut Troubles) {
         all.first_joins.extend(self.first_joins);
-        all.of_wdmd.extend(self.of_wdmd);
+        all.of_wdmd.0.extend(self.of_wdmd.0);
+        all.of_sanlock.0.extend(self.of_sanlock.0);
         for Record { tag, name, clock, last_renewal, state } in self.records {
             let space_id = match tag {
                 _ if state == State::LostBeforeBoot => continue,
@@ -246,7 +282,8 @@ impl Lockspaces {
                 Tag::Missing | Tag::Void => None,
             };
             all.lockspaces.retain(|earlier| name.is_none() || earlier.name != name);
-            all.lockspaces.push(Troubled { name, space_id, clock, last_renewal });
+            let needs_new_join = name.is_none() && !matches!(state, State::Late(_));
+            all.lockspaces.push(Troubled { name, space_id, clock, needs_new_join, last_renewal });
         }
     }
 }

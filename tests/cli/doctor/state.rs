@@ -224,6 +224,8 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
     let (warns_a, warns_b) = (&wdmd_warns("A", 4920)[..], &wdmd_warns("B", 4919)[..]);
     let warns_a_again = &wdmd_warns("A", 5620)[..];
     let b_lost_later = &at(5020, &["s2 check_our_lease failed 80"])[..];
+    let s1_lost_again = &at(5700, &["s1 check_our_lease failed 80"])[..];
+    let many_warnings = &(0..256).map(|outage| wdmd_warns("A", 100 + 10 * outage)).collect::<String>()[..];
     let crowd = (10..266).map(|tag| {
         at(
             1000,
@@ -261,6 +263,11 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
         (&[warns_a, warns_b, b_lost], &[a_again], lacks_b),
         (&[warns_a, a_lost, warns_a_again, a_lost_again], &[&joined("A", 4, 5900, 5995)], over),
         (&[warns_a, a_lost, boot, b_lost], &[a_again], lacks_one),
+        (&[warns_b, a_lost, warns_a_again, s1_lost_again], &[&joined("A", 2, 5900, 5995)], lacks_b),
+        (&[name_a, warns_a, both_lost, a_joins], &[a_again], lacks_one),
+        (&[warns_a, b_lost], &[a, &joined("C", 3, 5500, 5995)], lacks_one),
+        (&[a_lost], &[a, b_again], lacks_one),
+        (&[many_warnings, warns_a, a_lost], &[a_again], over),
         (&[name_b, crowd, b_lost], &[a_again], lacks_one),
         (&[a_lost, restart], &[&joined("B", 1, 5100, 5995)], lacks_one),
         (&[name_a, a_lost, restart], &[&joined("A", 1, 5100, 5995)], over),
@@ -341,6 +348,10 @@ fn a_rotated_log_hides_no_loss_of_the_journal() {
         let journal = journal.iter().map(|line| in_journal(line)).collect::<String>();
         let files = [("hv1/hv1.status", &status[..]), ("hv1/journal", &journal), ("hv1/sanlock.log", &own)];
         check(&with_files("rotated-beside-journal", &files, "hv1"), exit, &[said]);
+        if journal.contains("wdmd") {
+            let files = [&files[..], &[("hv1/messages", &journal[..])]].concat();
+            check(&with_files("rotated-beside-two-journals", &files, "hv1"), exit, &[]);
+        }
     }
 }
 

@@ -232,10 +232,9 @@ fn messages(explainer: Explainer) -> (Answer, Vec<Explanation>) {
 #[derive(Clone, Copy)]
 struct Reading<'a> {
     log: &'a Log,
-    /// The journal that reports the same event as this sanlock.log.
-    journal: Option<&'a Log>,
     status: Option<&'a Status>,
     answer: &'a Answer,
+    troubles: &'a Troubles,
     /// Whether any log of its host has a loss or a reset.
     has_grave_past: bool,
     detail: Detail,
@@ -246,11 +245,19 @@ pub(crate) fn findings(logs: &[Log], files: &[File], detail: Detail) -> Vec<Find
     let statuses = logs.iter().map(|log| log.status(files)).collect::<Vec<_>>();
     let (answers, removed): (Vec<_>, Vec<_>) =
         logs.iter().zip(&statuses).map(|(log, status)| log.answer(*status)).unzip();
+    let troubles = troubles(logs, &answers);
     let reading = |index: usize| {
         let log = &logs[index];
         let mut of_host = logs.iter().zip(&answers).filter(|(other, _)| other.origin.is_like(&log.origin));
         let has_grave_past = of_host.any(|(_, answer)| answer.explanations.iter().any(is_grave));
-        Reading { log, journal: None, status: statuses[index], answer: &answers[index], has_grave_past, detail }
+        Reading {
+            log,
+            status: statuses[index],
+            answer: &answers[index],
+            troubles: &troubles[index],
+            has_grave_past,
+            detail,
+        }
     };
     let mut events = answers.iter().map(events).collect::<Vec<_>>();
     let mut found = Vec::new();
@@ -262,8 +269,7 @@ pub(crate) fn findings(logs: &[Log], files: &[File], detail: Detail) -> Vec<Find
         let [journal] = (0..logs.len()).filter(is_journal).collect::<Vec<_>>()[..] else { continue };
         while let Some((here, there)) = same_event(&events[own], &events[journal]) {
             let event = [events[own].remove(here), events[journal].remove(there)].concat();
-            let both = Reading { journal: Some(&logs[journal]), ..reading(own) };
-            found.extend(both.judge(&format!("{} and {}", logs[own].name, logs[journal].name), event));
+            found.extend(reading(own).judge(&format!("{} and {}", logs[own].name, logs[journal].name), event));
         }
     }
     for (index, events) in events.into_iter().enumerate() {
@@ -284,6 +290,19 @@ pub(crate) fn findings(logs: &[Log], files: &[File], detail: Detail) -> Vec<Find
         }
     }
     found
+}
+
+/// Returns what each log leaves open, with the names that any log of the same host has.
+fn troubles(logs: &[Log], answers: &[Answer]) -> Vec<Troubles> {
+    let all = logs.iter().map(|log| log.explainer.clone().troubles()).collect::<Vec<_>>();
+    let named = |own: usize| {
+        let is_of_host = |other: &usize| {
+            let are_alike = *other == own || logs[*other].origin.is_like(&logs[own].origin);
+            are_alike && hosts(&answers[*other]).union(&hosts(&answers[own])).count() <= 1
+        };
+        all[own].named_by(&(0..logs.len()).filter(is_of_host).map(|other| &all[other]).collect::<Vec<_>>())
+    };
+    (0..logs.len()).map(named).collect()
 }
 
 /// Finds trouble that is among the events of two logs, and returns its index in each. The journal lacks sanlock's
@@ -324,11 +343,6 @@ fn has_each_loss(own: &[Vec<&Explanation>], event: &[&Explanation]) -> bool {
 }
 
 impl Reading<'_> {
-    fn troubles(self) -> Troubles {
-        let of = |log: &Log| log.explainer.clone().troubles();
-        of(self.log).named(self.journal.map(of))
-    }
-
     /// Returns the findings about an event, in the light of the host's status. `name` says where it was logged.
     fn judge(self, name: &str, mut event: Vec<&Explanation>) -> Vec<Finding> {
         event.sort_by_key(|message| rank(message));
@@ -340,7 +354,7 @@ impl Reading<'_> {
         let follows_a_loss = || {
             let can_tell = self.status.is_some() || event.iter().any(|message| message.id == "lease-warning");
             let is_open_outage = !has_ended && OF_AN_OUTAGE.contains(&event[0].id);
-            self.has_grave_past && can_tell && is_open_outage && !self.troubles().lockspaces.is_empty()
+            self.has_grave_past && can_tell && is_open_outage && !self.troubles.lockspaces.is_empty()
         };
         if is_only_searched && !is_grave && !follows_a_loss() {
             return Vec::new();
@@ -351,7 +365,7 @@ impl Reading<'_> {
         }
         let can_end = is_trouble(event[0]) && (is_grave || has_ended || OF_AN_OUTAGE.contains(&event[0].id));
         let present = match self.status.filter(|_| can_end) {
-            Some(status) => Present::of(status, &event, &self.answer.lost, &self.troubles(), is_only_searched),
+            Some(status) => Present::of(status, &event, &self.answer.lost, self.troubles, is_only_searched),
             None if is_only_searched && has_ended && !is_in_doubt(&event) && self.answer.lost.is_empty() => {
                 Present::Recovered
             }

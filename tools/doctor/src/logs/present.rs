@@ -85,30 +85,37 @@ impl Present {
         if !is_over && !sound.is_empty() {
             return Present::Unknown;
         }
-        let missing =
-            troubles.lockspaces.iter().filter(|troubled| !has_booted && !is_renewed(troubled, &sound, troubles));
-        let missing = missing.collect::<Vec<_>>();
-        if !missing.is_empty() {
-            let names = missing.iter().filter_map(|troubled| troubled.name.clone()).collect();
+        let mut names = BTreeSet::new();
+        let mut is_complete = true;
+        for troubled in troubles.lockspaces.iter().filter(|_| !has_booted) {
+            let found = find(troubled, &sound, troubles);
+            let has_since = |key: &str| found.is_some_and(|joined| is_since(troubled, number(&joined.keys, key)));
+            let is_renewed = has_since("renewal_last_success");
+            is_complete &= is_renewed && (!troubled.needs_new_join || has_since("acquire_last_success"));
+            names.extend(troubled.name.clone().filter(|_| !is_renewed));
+        }
+        if !is_complete {
             return Present::Unaccounted { names };
         }
         if is_over { Present::Recovered } else { Present::Unknown }
     }
 }
 
-/// Whether a troubled lockspace is among the `sound` ones of a status of the same boot, and was renewed since.
-/// Only its name or its tag identifies it: a later join may be that of any lockspace.
-fn is_renewed(troubled: &Troubled, sound: &[&Joined], troubles: &Troubles) -> bool {
-    let is_since = |clock: Option<u64>| clock.is_some() && clock >= troubled.clock;
+fn is_since(troubled: &Troubled, clock: Option<u64>) -> bool {
+    clock.is_some() && clock >= troubled.clock
+}
+
+/// Looks for a troubled lockspace among the `sound` ones of a status of the same boot. Only its name or its tag
+/// identifies it: a later join may be that of any lockspace.
+fn find<'a>(troubled: &Troubled, sound: &[&'a Joined], troubles: &Troubles) -> Option<&'a Joined> {
     let has_kept_tag = |joined: &Joined| {
         // A later join can have the same tag, from another daemon.
         let first_join = troubles.first_joins.get(&joined.name).copied();
-        let is_new = is_since(first_join.or(number(&joined.keys, "acquire_last_success")));
+        let is_new = is_since(troubled, first_join.or(number(&joined.keys, "acquire_last_success")));
         troubled.space_id.is_some() && number(&joined.keys, "space_id") == troubled.space_id && !is_new
     };
-    let found = sound.iter().find(|joined| match &troubled.name {
+    sound.iter().copied().find(|joined| match &troubled.name {
         Some(name) => joined.name == *name,
         None => has_kept_tag(joined),
-    });
-    found.is_some_and(|joined| is_since(number(&joined.keys, "renewal_last_success")))
+    })
 }
