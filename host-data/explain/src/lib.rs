@@ -47,4 +47,4 @@ pub use question::search;
 pub use table::meaning;
 pub use timing::{IoTimeout, Watchdog, default_grace, test_interval};
 #[doc(hidden)]
-pub use troubled::{Troubled, Troubles};
+pub use troubled::{Identity, Troubled, Troubles};

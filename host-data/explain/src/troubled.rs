@@ -15,15 +15,32 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Troubled {
-    /// `None`: no line states it, as in a journal or a rotated log.
-    pub name: Option<String>,
-    /// The number in its tag, such as 3 for `s3`. `None`: no tag identifies it, as after a restart of sanlock.
-    pub space_id: Option<u64>,
+    pub identity: Identity,
+    /// If not, it was only late.
+    pub is_lost: bool,
     /// When its last trouble was logged, in seconds since the host booted.
     pub clock: Option<u64>,
-    /// Whether it was lost, and no join has named it. If so, it cannot be a lockspace that the host never left.
-    pub needs_new_join: bool,
     last_renewal: Option<u64>,
+}
+
+/// What the logs know about which lockspace was in trouble.
+#[doc(hidden)]
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Identity {
+    Name(String),
+    /// The number in the tag of a late lockspace, such as 3 for `s3`. A lost one gets a new tag when it is back.
+    SpaceId(u64),
+    /// It is one of `losses` lost lockspaces without a name that were last renewed at this `time`.
+    LastRenewal {
+        time: u64,
+        /// A loss counts twice if a file repeats its line.
+        losses: usize,
+        /// The lockspaces that wdmd has warned of with that renewal. Some may have survived, and the logs may lack others.
+        warned: BTreeSet<String>,
+    },
+    /// Its lines have no name, and no tag that still holds.
+    Unknown,
 }
 
 /// What a log leaves for a status to show.
@@ -32,6 +49,8 @@ pub struct Troubled {
 #[non_exhaustive]
 pub struct Troubles {
     pub lockspaces: Vec<Troubled>,
+    /// Whether a lockspace was lost before the last boot, and the log has no join of it and no other trouble since.
+    pub has_loss_before_boot: bool,
     /// When the log first has a join of each name, in seconds since the host booted.
     pub first_joins: BTreeMap<String, u64>,
     of_wdmd: LastRenewals,
@@ -61,32 +80,26 @@ fn is_same_time(one: u64, other: u64) -> bool {
 }
 
 impl Troubles {
-    /// Names the lost lockspaces by wdmd's warnings in the `logs` of the host. A lockspace that can have one of several
-    /// names is listed with each.
-    pub fn named_by(&self, logs: &[&Troubles]) -> Troubles {
-        let mut lockspaces = Vec::new();
-        for troubled in &self.lockspaces {
-            let time = troubled.last_renewal.filter(|_| troubled.name.is_none());
-            let Some(names) = time.and_then(|time| self.possible_names(time, logs)) else {
-                lockspaces.push(troubled.clone());
-                continue;
-            };
-            for name in names {
-                lockspaces.push(Troubled { name: Some(name.to_owned()), ..troubled.clone() });
-            }
-        }
-        Troubles { lockspaces, ..self.clone() }
+    /// Whether a lockspace of the last boot is lost, as far as the log shows.
+    pub fn has_loss(&self) -> bool {
+        self.lockspaces.iter().any(|troubled| troubled.is_lost)
     }
 
-    /// Returns the names for the nameless losses whose last renewal was at this time. `None`: there are too few.
-    fn possible_names<'a>(&self, time: u64, logs: &[&'a Troubles]) -> Option<BTreeSet<&'a str>> {
-        let mut names = logs.iter().flat_map(|log| log.of_wdmd.names_at(time)).collect::<BTreeSet<_>>();
-        for taken in self.of_sanlock.names_at(time) {
-            names.remove(taken);
+    /// Identifies the nameless losses by their last renewals, and by wdmd's warnings in the `logs` of the host.
+    pub fn named_by(&self, logs: &[&Troubles]) -> Troubles {
+        let time_of = |troubled: &Troubled| troubled.last_renewal.filter(|_| troubled.identity == Identity::Unknown);
+        let mut named = self.clone();
+        for troubled in &mut named.lockspaces {
+            let Some(time) = time_of(troubled) else { continue };
+            let losses = self.lockspaces.iter().filter_map(time_of).filter(|other| is_same_time(*other, time)).count();
+            let names = logs.iter().flat_map(|log| log.of_wdmd.names_at(time));
+            let mut warned = names.map(str::to_owned).collect::<BTreeSet<_>>();
+            for taken in self.of_sanlock.names_at(time) {
+                warned.remove(taken);
+            }
+            troubled.identity = Identity::LastRenewal { time, losses, warned };
         }
-        let nameless = self.lockspaces.iter().filter(|troubled| troubled.name.is_none());
-        let losses = nameless.filter_map(|troubled| troubled.last_renewal).filter(|own| is_same_time(*own, time));
-        (names.len() >= losses.count()).then_some(names)
+        named
     }
 }
 
@@ -274,16 +287,17 @@ impl Lockspaces {
         all.of_wdmd.0.extend(self.of_wdmd.0);
         all.of_sanlock.0.extend(self.of_sanlock.0);
         for Record { tag, name, clock, last_renewal, state } in self.records {
-            let space_id = match tag {
-                _ if state == State::LostBeforeBoot => continue,
-                // `lost` has the name.
-                Tag::Missing if name.is_some() => continue,
-                Tag::Current(space_id) => Some(space_id),
-                Tag::Missing | Tag::Void => None,
+            if state == State::LostBeforeBoot {
+                all.has_loss_before_boot = true;
+                continue;
+            }
+            let is_lost = !matches!(state, State::Late(_));
+            let identity = match (name, tag) {
+                (Some(name), _) => Identity::Name(name),
+                (None, Tag::Current(space_id)) if !is_lost => Identity::SpaceId(space_id),
+                (None, _) => Identity::Unknown,
             };
-            all.lockspaces.retain(|earlier| name.is_none() || earlier.name != name);
-            let needs_new_join = name.is_none() && !matches!(state, State::Late(_));
-            all.lockspaces.push(Troubled { name, space_id, clock, needs_new_join, last_renewal });
+            all.lockspaces.push(Troubled { identity, is_lost, clock, last_renewal });
         }
     }
 }

@@ -236,11 +236,17 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
         )
     });
     let crowd = &crowd.collect::<String>()[..];
+    let b_corrupt = &at(5000, &["s2 check_our_lease corrupt -221"])[..];
+    let b_joins = &at(5200, &["s4 lockspace B:1:/dev/B:0", "s4 host 1 2 5200 hv1"])[..];
+    let b_is_late = &at(5700, &["s2 renewal error -202 delta_length 10 last_success 5680"])[..];
+    let io_timeout = &at(3000, &["aio timeout RD 0x7f00:0x7f10:0x7f20 ioto 10 to_count 1"])[..];
     let just_now = &at(5990, &["s2 renewal error -202 delta_length 10 last_success 5975"])[..];
 
     let over = (0, &["That is over"][..]);
     let lacks_b = (3, &["shows no renewal in B.", "!That is over", "!shut down"][..]);
     let lacks_one = (3, &["does not show that every lockspace", "!That is over"][..]);
+    let misses_b = (1, &["has not joined again, and has no renewal in B."][..]);
+    let misses_one = (1, &["has not joined again."][..]);
     for (log, lockspaces, (exit, said)) in [
         (&[name_b, late][..], &[a, b][..], over),
         (&[name_b, late], &[a, b_again], over),
@@ -259,11 +265,15 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
         (&[wdmd_names_a, b_lost_later], &[a_again], lacks_one),
         (&[warns_a, a_lost], &[a_again], over),
         (&[warns_a, warns_b, both_lost], &[a_again, b_again], over),
-        (&[warns_a, warns_b, both_lost], &[a_again], lacks_b),
+        (&[warns_a, warns_b, both_lost], &[a_again], misses_b),
+        (&[name_a, name_b, both_lost], &[a_again], misses_b),
+        (&[warns_b, b_lost], &[a_again], misses_b),
+        (&[warns_a, warns_b, b_lost], &[a, b_again], over),
+        (&[warns_a, warns_b, b_lost], &[a, &joined("C", 3, 5500, 5995)], misses_b),
         (&[warns_a, warns_b, b_lost], &[a_again], lacks_b),
         (&[warns_a, a_lost, warns_a_again, a_lost_again], &[&joined("A", 4, 5900, 5995)], over),
         (&[warns_a, a_lost, boot, b_lost], &[a_again], lacks_one),
-        (&[warns_b, a_lost, warns_a_again, s1_lost_again], &[&joined("A", 2, 5900, 5995)], lacks_b),
+        (&[warns_b, a_lost, warns_a_again, s1_lost_again], &[&joined("A", 2, 5900, 5995)], misses_b),
         (&[name_a, warns_a, both_lost, a_joins], &[a_again], lacks_one),
         (&[warns_a, b_lost], &[a, &joined("C", 3, 5500, 5995)], lacks_one),
         (&[a_lost], &[a, b_again], lacks_one),
@@ -276,6 +286,18 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
         (&[both_lost], &[a_again, b_again], lacks_one),
         (&[both_lost], &[a_again], lacks_one),
         (&[both_lost], &[&joined("A", 1, 5500, 5995)], lacks_one),
+        (&[a_lost], &[b], misses_one),
+        (&[b_corrupt], &[a], misses_one),
+        (&[warns_a, a_lost], &[a], lacks_one),
+        (&[a_lost, wdmd_names_a], &[a], lacks_one),
+        (&[wdmd_names_a, b_lost_later], &[a], lacks_one),
+        (&[a_lost, restart, a_lost], &[a_again], lacks_one),
+        (&[warns_b, b_lost, b_joins], &[a_again], lacks_b),
+        (&[warns_b, b_lost, b_joins], &[a], misses_b),
+        (&[warns_b, b_lost, b_is_late], &[b_again], over),
+        (&[name_a, a_lost, boot], &[], misses_one),
+        (&[name_a, a_lost, boot, io_timeout], &[b], over),
+        (&[a_lost, just_now], &[&joined("A", 3, 5500, 5975)], lacks_one),
         (&[name_a, a_lost, boot, name_b, late], &[b], over),
         (&[name_a, a_lost, boot, name_b, b_lost], &[b_again], over),
         (&[name_a, both_lost], &[a_again], lacks_one),
@@ -321,6 +343,12 @@ fn another_lockspace_ends_no_loss_that_only_lvm_has_logged() {
         let files = [("hv1/hv1.status", &status(1, "3.8.5", lockspace, "", "")[..]), ("hv1/journal", log)];
         check(&with_files("loss-of-lvm", &files, "hv1"), exit, &[said]);
     }
+    // sanlock.log has only an earlier loss, so it cannot end that of the journal.
+    let timeout = at("aio timeout RD 0x7f00:0x7f10:0x7f20 ioto 10 to_count 1");
+    let own = format!("{lost}{rejoined}{timeout}").replace("Mar  9 10:01:20 hv1 sanlock[1]: ", "");
+    let empty = "daemon hv1\n    use_watchdog=1\n    monotime=6000\n";
+    let files = [("hv1/hv1.status", empty), ("hv1/journal", of_volume), ("hv1/sanlock.log", &own)];
+    check(&with_files("loss-of-lvm-in-the-journal", &files, "hv1"), 1, &[]);
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Turns what `explain` says about the lines of a log into findings.
 
 mod present;
+mod standing;
 mod summary;
 
 use crate::claims::{Origin, short};
@@ -365,7 +366,7 @@ impl Reading<'_> {
         }
         let can_end = is_trouble(event[0]) && (is_grave || has_ended || OF_AN_OUTAGE.contains(&event[0].id));
         let present = match self.status.filter(|_| can_end) {
-            Some(status) => Present::of(status, &event, &self.answer.lost, self.troubles, is_only_searched),
+            Some(status) => Present::of(status, &event, self.troubles, is_only_searched),
             None if is_only_searched && has_ended && !is_in_doubt(&event) && self.answer.lost.is_empty() => {
                 Present::Recovered
             }
@@ -384,11 +385,11 @@ impl Reading<'_> {
                 let lead = lead.unwrap_or("That is over: the host's status is later, and shows no such trouble.");
                 Finding::note(kind, place, past_story(&event, lead, self.detail))
             }
-            Present::NotJoined => {
+            Present::NotJoined { names } => {
                 let lead = ending(&event).filter(|_| !is_in_doubt(&event));
                 let lead = lead.map_or(String::new(), |lead| format!("{lead} "));
                 let told = story(&event, false, self.detail);
-                let what = format!("{lead}{told} The host's status shows that it has not joined again.");
+                let what = format!("{lead}{told} {}", not_joined(&names));
                 let advice = "when the storage is back, let the host join again. With LVM, start the locks only if no \
                               volume of the group is active here: `leaselab explain start-locks` has the commands";
                 Finding::wrong(kind, place, what).advise(advice)
@@ -404,15 +405,24 @@ impl Reading<'_> {
     }
 }
 
+/// Says that a status lacks a lost lockspace. `names` are those without a renewal, as far as the log names them.
+fn not_joined(names: &BTreeSet<String>) -> String {
+    let lacks = if names.is_empty() { String::new() } else { format!(", and has no renewal in {}", in_a_list(names)) };
+    format!("The host's status shows that it has not joined again{lacks}.")
+}
+
 /// Says what a later status lacks. `names` are the missing lockspaces, as far as the log names them.
 fn unaccounted(names: &BTreeSet<String>) -> String {
     if names.is_empty() {
         return "The host's status is later, but does not show that every lockspace of this trouble is back."
             .to_owned();
     }
+    format!("The host's status is later, but shows no renewal in {}.", in_a_list(names))
+}
+
+fn in_a_list(names: &BTreeSet<String>) -> String {
     let names = names.iter().map(|name| shown(name).to_string()).collect::<Vec<_>>();
-    let names = listed(&names.iter().map(String::as_str).collect::<Vec<_>>());
-    format!("The host's status is later, but shows no renewal in {names}.")
+    listed(&names.iter().map(String::as_str).collect::<Vec<_>>())
 }
 
 /// Returns the notes that keep the kinds of 0.3.0, which had a finding for each message of an event.
