@@ -53,6 +53,8 @@ pub struct Troubles {
     pub has_loss_before_boot: bool,
     /// When the log first has a join of each name, in seconds since the host booted.
     pub first_joins: BTreeMap<String, u64>,
+    /// The latest of those times in any log of the host.
+    pub later_joins: BTreeMap<String, u64>,
     of_wdmd: LastRenewals,
     of_sanlock: LastRenewals,
 }
@@ -89,6 +91,10 @@ impl Troubles {
     pub fn named_by(&self, logs: &[&Troubles]) -> Troubles {
         let time_of = |troubled: &Troubled| troubled.last_renewal.filter(|_| troubled.identity == Identity::Unknown);
         let mut named = self.clone();
+        for (name, clock) in logs.iter().flat_map(|log| &log.first_joins) {
+            let latest = named.later_joins.entry(name.clone()).or_default();
+            *latest = (*latest).max(*clock);
+        }
         for troubled in &mut named.lockspaces {
             let Some(time) = time_of(troubled) else { continue };
             let losses = self.lockspaces.iter().filter_map(time_of).filter(|other| is_same_time(*other, time)).count();

@@ -294,7 +294,7 @@ fn a_status_ends_only_the_trouble_of_the_lockspaces_that_it_has() {
         (&[a_lost, restart, a_lost], &[a_again], lacks_one),
         (&[warns_b, b_lost, b_joins], &[a_again], lacks_b),
         (&[warns_b, b_lost, b_joins], &[a], misses_b),
-        (&[warns_b, b_lost, b_is_late], &[b_again], over),
+        (&[warns_b, b_lost, b_is_late], &[b_again], lacks_one),
         (&[name_a, a_lost, boot], &[], misses_one),
         (&[name_a, a_lost, boot, io_timeout], &[b], over),
         (&[a_lost, just_now], &[&joined("A", 3, 5500, 5975)], lacks_one),
@@ -343,12 +343,19 @@ fn another_lockspace_ends_no_loss_that_only_lvm_has_logged() {
         let files = [("hv1/hv1.status", &status(1, "3.8.5", lockspace, "", "")[..]), ("hv1/journal", log)];
         check(&with_files("loss-of-lvm", &files, "hv1"), exit, &[said]);
     }
-    // sanlock.log has only an earlier loss, so it cannot end that of the journal.
+    // The loss in sanlock.log is over, which ends neither another loss nor a later timeout.
     let timeout = at("aio timeout RD 0x7f00:0x7f10:0x7f20 ioto 10 to_count 1");
     let own = format!("{lost}{rejoined}{timeout}").replace("Mar  9 10:01:20 hv1 sanlock[1]: ", "");
     let empty = "daemon hv1\n    use_watchdog=1\n    monotime=6000\n";
-    let files = [("hv1/hv1.status", empty), ("hv1/journal", of_volume), ("hv1/sanlock.log", &own)];
-    check(&with_files("loss-of-lvm-in-the-journal", &files, "hv1"), 1, &[]);
+    let of_both = lost + &timeout;
+    for (status, journal, exit) in [
+        (&status(1, "3.8.5", "lvm_other", "", "")[..], of_volume, 1),
+        (&status(1, "3.8.5", "lvm_data", "", ""), of_volume, 0),
+        (empty, &of_both, 1),
+    ] {
+        let files = [("hv1/hv1.status", status), ("hv1/journal", journal), ("hv1/sanlock.log", &own)];
+        check(&with_files("loss-beside-a-later-timeout", &files, "hv1"), exit, &[]);
+    }
 }
 
 #[test]
@@ -366,12 +373,14 @@ fn a_rotated_log_hides_no_loss_of_the_journal() {
     let wdmd = "test warning now 4995 ping 4995 close 0 renewal 4920 expire 5000 client 7 sanlock_LS:1\n".to_owned();
     let rejoined = status(1, "3.8.5", "LS", "", "").replace("acquire_last_success=100", "acquire_last_success=5520");
     let not_joined = status(1, "3.8.5", "other", "", "");
+    let other_joined = rejoined.replace("s LS:", "s other:");
     for (journal, own, status, exit, said) in [
         (&[&second, &late][..], format!("{name}{second}{late}{join}"), &rejoined, 0, "sanlock.log and "),
         (&[&second, &late], format!("{second}{late}{join}"), &rejoined, 3, "every lockspace"),
         (&[&wdmd, &second, &late], format!("{second}{late}{join}"), &rejoined, 0, "sanlock.log and "),
         (&[&first, &wdmd, &second, &late], format!("{second}{late}{join}"), &rejoined, 3, "every lockspace"),
         (&[&second, &late], late.clone(), &not_joined, 1, "has not joined again"),
+        (&[&wdmd, &second], join.clone(), &other_joined, 3, "no renewal in LS"),
     ] {
         let journal = journal.iter().map(|line| in_journal(line)).collect::<String>();
         let files = [("hv1/hv1.status", &status[..]), ("hv1/journal", &journal), ("hv1/sanlock.log", &own)];

@@ -312,7 +312,7 @@ fn same_event(own: &[Vec<&Explanation>], journal: &[Vec<&Explanation>]) -> Optio
     let mut alike = None;
     for (here, ours) in own.iter().enumerate().filter(|(_, event)| is_trouble(event[0])) {
         for (there, theirs) in journal.iter().enumerate().filter(|(_, event)| is_trouble(event[0])) {
-            if !has_each_loss(own, theirs) {
+            if !has_each_loss(own, ours[0].sequel.is_some(), theirs) {
                 continue;
             }
             if ours.iter().any(|one| theirs.iter().any(|other| is_same(one, other))) {
@@ -332,14 +332,16 @@ fn is_same(one: &Explanation, other: &Explanation) -> bool {
 }
 
 /// Whether sanlock.log, with the events `own`, has the losses of an `event` in the journal. A rotated one may not, and
-/// then cannot say that the event is over.
-fn has_each_loss(own: &[Vec<&Explanation>], event: &[&Explanation]) -> bool {
+/// then cannot say that the event is over. `is_over`: whether its event that may be the same is over.
+fn has_each_loss(own: &[Vec<&Explanation>], is_over: bool, event: &[&Explanation]) -> bool {
     let own = own.concat();
-    let mut losses = event.iter().filter(|message| OF_A_LOSS.contains(&message.id));
-    losses.all(|loss| match loss.source {
+    let losses = event.iter().filter(|message| OF_A_LOSS.contains(&message.id)).collect::<Vec<_>>();
+    let has_line_of_sanlock = losses.iter().any(|loss| loss.source == Program::Sanlock);
+    let is_like_loss = |ours: &&Explanation| OF_A_LOSS.contains(&ours.id) && ours.sequel.is_some() == is_over;
+    losses.iter().all(|loss| match loss.source {
         Program::Sanlock => own.iter().any(|ours| is_same(ours, loss) && ours.count >= loss.count),
-        // Other programs report a loss only in the journal.
-        _ => own.iter().any(|ours| OF_A_LOSS.contains(&ours.id)),
+        // Other programs report a loss only in the journal, so a line of sanlock must stand for it.
+        _ => has_line_of_sanlock || own.iter().any(is_like_loss),
     })
 }
 

@@ -69,7 +69,7 @@ impl Present {
         if sequel.is_some() {
             return Present::Recovered;
         }
-        // The standing decides about a loss, unless only another log has it.
+        // The standing decides about a loss. An event of two logs can have one that is not among these troubles.
         let is_loss = troubles.has_loss() && event.iter().any(|message| OF_A_LOSS.contains(&message.id));
         let is_over = is_loss || sound.iter().any(|joined| is_renewed_since(joined, last));
         // The outage may still go on.

@@ -86,9 +86,18 @@ impl Search<'_> {
         }
         let worst = names.iter().map(|name| self.by_name(name, troubled)).max().unwrap_or(Standing::Unaccounted);
         // The host may have joined one again, and then left it on purpose.
-        let is_in_log = |name: &str| is_since(self.troubles.first_joins.get(name).copied(), since);
+        let is_in_log = |name: &str| is_since(self.troubles.later_joins.get(name).copied(), since);
         let joins = names.iter().filter(|name| self.find(name).is_some() || is_in_log(name)).count();
-        if joins < losses || !self.has_candidate(since) { Standing::Missing } else { worst }
+        if joins < losses || !self.has_candidate(since) {
+            return Standing::Missing;
+        }
+        // A line after the join is about another lockspace, to which a new daemon has given the tag.
+        let is_after_last_line = |joined| is_joined_since(joined, troubled.clock);
+        if names.iter().filter_map(|name| self.find(name)).all(is_after_last_line) {
+            worst
+        } else {
+            Standing::Unaccounted
+        }
     }
 
     /// Whether the status has a lockspace that can be a nameless one, which was lost at this time. One that another line
