@@ -304,7 +304,8 @@ fn retries_that_an_included_time_overrules_get_a_warning() {
         let folder = with_files("overruled", &format!("{table}\nno_path_retry = 1\n{OUTAGE}"));
         write(&folder, "cluster.toml", CLUSTER.replace("no_path_retry = 16", "fails_after = '85s'"));
         let text = run(&folder, "gate my.toml --seeds 1 --fail-fast", 1);
-        assert_has(&text, &[&format!("{table} no_path_retry"), "fails_after decides how long I/O waits"]);
+        assert_has(&text, &[&format!("The value of {table} no_path_retry"), "fails_after decides how long I/O waits"]);
+        assert_has(&text, &["only if you state reconnect"]);
     }
 }
 

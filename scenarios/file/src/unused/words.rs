@@ -17,6 +17,11 @@ impl fmt::Display for Unused {
                  with state = \"failing\".",
                 if has_vms { "VMs" } else { "volumes" }
             ),
+            Reason::StatedWait => write!(
+                f,
+                "The value of {key} has no effect here, because {because}. Delete the key only if you state \
+                 reconnect, or hosts may need no time to reconnect."
+            ),
             Reason::HarmAccepted(profile) | Reason::NotUnder(profile) => {
                 write!(f, "Under {profile}, {key} has no effect here, because {because}.")
             }
