@@ -209,7 +209,7 @@ fn assumptions(study: &Study<'_>) -> Vec<String> {
     }
     if let Some(plan) = &answer.plan {
         if answer.reconnect > 0.0 {
-            assumed.push(plan.assumed_reconnect());
+            assumed.push(plan.assumed_reconnect(outages));
         } else if matches!(outages, Outages::Assumed { .. }) && outages.stated_length().is_none() {
             assumed.push("that the lengths include the time to reconnect".to_owned());
         }

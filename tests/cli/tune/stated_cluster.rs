@@ -399,6 +399,20 @@ fn the_json_says_whether_the_watchdog_needs_a_later_release() {
     }
 }
 
+#[test]
+fn longer_outages_never_get_a_shorter_io_timeout() {
+    for storage in Transport::ALL {
+        let statement = Statement::new(Site::new(Product::Ovirt, storage, 3, ProfileName::Sanlock385), None);
+        let advised = |high: u32| {
+            let length = format!("10s..{high}s").parse().expect("it is a range");
+            let (outages, _) = Outages::Assumed { rate: 0.25, length }.with_reconnect(&statement);
+            answer(&outages, Current::of(&[]), 60.0, 0.1).recommended.expect("an io_timeout is long enough")
+        };
+        let all = [40, 60, 80, 100, 120, 160].map(advised);
+        assert!(all.is_sorted() && all[0] < all[5], "{storage:?}: {all:?}");
+    }
+}
+
 /// Returns the untested advice for three hosts.
 fn trial(product: Product, storage: Transport, profile: ProfileName, seconds: f64) -> Trial {
     let statement = Statement::new(Site::new(product, storage, 3, profile), None);

@@ -96,19 +96,24 @@ impl Outages {
     }
 
     /// Returns the outages as hosts see them, which need time to reconnect when their storage is back. Logs already
-    /// show that, and a distribution without an end is taken to have it. Also returns the seconds that were added.
+    /// show that, and a distribution without an end is taken to have it. Also returns the seconds added to the longest.
     pub fn with_reconnect(self, statement: &Statement) -> (Outages, f64) {
         let added = self.stated_length().map_or(0.0, |seconds| statement.reconnect_seconds(seconds));
-        (self.longer_by(added), added)
+        let seen = match self {
+            Outages::Assumed { rate, length: Length::Between { low, high } } => {
+                let reconnect = statement.reconnection();
+                Outages::Assumed { rate, length: Length::Reconnecting { low, high, reconnect, margin: 0.0 } }
+            }
+            other => other.longer_by(added),
+        };
+        (seen, added)
     }
 
     /// Adds so many seconds to each stated length.
     fn longer_by(self, added: f64) -> Outages {
         match self {
             Outages::ToSurvive { seconds } => Outages::ToSurvive { seconds: seconds + added },
-            Outages::Assumed { rate, length: Length::Between { low, high } } => {
-                Outages::Assumed { rate, length: Length::Between { low: low + added, high: high + added } }
-            }
+            Outages::Assumed { rate, length } => Outages::Assumed { rate, length: length.longer_by(added) },
             other => other,
         }
     }

@@ -205,8 +205,7 @@ impl Page<'_> {
                 let length = match length {
                     Length::Lognormal { median, .. } => format!("half of them shorter than {median} s"),
                     Length::Exponential { mean } => format!("of {mean} s on average"),
-                    Length::Between { low, high } if low == high => format!("of {low} s"),
-                    Length::Between { low, high } => format!("of {low} to {high} s"),
+                    Length::Between { .. } | Length::Reconnecting { .. } => format!("of {length}"),
                 };
                 (
                     "Assumed,",

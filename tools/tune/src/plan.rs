@@ -217,14 +217,18 @@ impl Plan {
     }
 
     /// Returns words for the time that is allowed for the reconnect, and for where that figure comes from.
-    pub fn assumed_reconnect(&self) -> String {
+    pub fn assumed_reconnect(&self, outages: &Outages) -> String {
         let source = match self.statement.site.storage {
             _ if self.statement.reconnect.is_some() => "as you have stated",
             Transport::Nfs => "measured without a router; state yours with --reconnect",
             Transport::Iscsi => "measured on one test cluster; state your time with --reconnect",
             _ => "an estimate; state your time with --reconnect",
         };
-        format!("that hosts need {} s to reconnect after the outage ({source})", self.reconnect)
+        let of_range = if let Outages::Assumed { length, .. } = outages { length.longest_reconnect() } else { None };
+        match of_range {
+            Some(longest) => format!("that hosts need up to {longest} s to reconnect after an outage ({source})"),
+            None => format!("that hosts need {} s to reconnect after the outage ({source})", self.reconnect),
+        }
     }
 
     /// Says what was run. `None`: the advice has not passed.

@@ -11,6 +11,9 @@ use scenarios::{BadScenario, Case, RunRequest, Scenario, Tested};
 use sim_disk::PathState;
 use std::ops::Range;
 
+/// Lengths within such a step, in seconds, count as equally likely.
+const STEP: f64 = 0.25;
+
 /// How often hosts lose their leases, according to the engine.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Simulated {
@@ -30,13 +33,14 @@ pub struct Simulated {
 pub fn simulated(setting: &Setting, length: &Length, seeds: Range<u64>, jobs: usize) -> Result<Simulated, BadScenario> {
     // Shorter outages never cost a lease, and longer ones always do.
     let (shortest, longest) = (setting.survives(), setting.lost_after() + 1.0);
-    let fixed = match length {
-        Length::Between { low, high } if low == high => Some(*low),
-        _ => None,
-    };
+    let fixed = length.constant();
     let scenario = outage_scenario(setting, fixed.map_or((shortest, longest), |length| (length, length)))?;
-    // The runs draw lengths evenly from that range. So weight each by how likely its length really is.
-    let density = |at: f64| (length.longer_than(at - 0.005) - length.longer_than(at + 0.005)) / 0.01;
+    // The runs draw lengths evenly from that range. So weight each by how likely its length really is. On NFS, many
+    // outages end at one moment, which a narrower step would mostly miss.
+    let density = |at: f64| {
+        let end = (at / STEP).ceil() * STEP;
+        (length.longer_than(end - STEP) - length.longer_than(end)) / STEP
+    };
     let weight = |at: f64| if fixed.is_some() { 1.0 } else { density(at) * (longest - shortest) };
     let weighted_loss = |seed: u64| {
         let mut outage = OutageLength::default();

@@ -2,7 +2,8 @@
 //! and write it into their files in the same way.
 
 use crate::formulas::Setting;
-use crate::wait::{Wait, fitting_mount, longest};
+use crate::length::time_to_reconnect;
+use crate::wait::{Wait, fitting_mount};
 pub use inputs::exports::ENGINE;
 use scenarios::delays::{PathTimers, Reconnect};
 use scenarios::{Mount, Product, Range, Scenario, Site, Transport};
@@ -95,7 +96,7 @@ impl Statement {
         }
     }
 
-    fn reconnection(&self) -> Reconnect {
+    pub(crate) fn reconnection(&self) -> Reconnect {
         match self.reconnect {
             Some(seconds) => Reconnect::Stated(Range::secs(0, seconds.into())),
             None => self.site.storage.reconnection(PathTimers::USUAL),
@@ -104,7 +105,7 @@ impl Statement {
 
     /// Returns the longest time to reconnect after an outage. Both are in seconds.
     pub fn reconnect_seconds(&self, outage: f64) -> f64 {
-        longest(self.reconnection().after((outage * 1e6) as u64)).ceil()
+        time_to_reconnect(self.reconnection(), outage).ceil()
     }
 
     /// Returns the longest outage that hosts see for at most so long, in seconds. 0: they need longer to reconnect.

@@ -171,7 +171,7 @@ pub(crate) fn reason(answer: &Answer, outages: &Outages, everything: &str) -> St
         Outages::Assumed { .. } => {
             let rate = match outages.stated_length() {
                 Some(_) => {
-                    meets_rate(answer, io_timeout, &format!("even if outages last {MARGIN} s longer than assumed"))
+                    meets_rate(answer, io_timeout, &format!("even if I/O resumes {MARGIN} s later than assumed"))
                 }
                 None => meets_rate(answer, io_timeout, "if outages are as assumed"),
             };

@@ -1,9 +1,20 @@
 //! Compares the formulas with the engine.
 
 use crate::depth::sample;
+use scenarios::delays::Reconnect;
 use tune::formulas::Setting;
 use tune::length::Length;
 use tune::simulated::simulated;
+
+#[test]
+#[ignore = "slow"]
+fn the_engine_loses_as_many_leases_if_many_outages_end_at_one_moment() {
+    let length = Length::Reconnecting { low: 10.0, high: 100.0, reconnect: Reconnect::Nfs3, margin: 0.0 };
+    // The lease lasts from 95.5 to 128 s, and over half of the outages end after 119 s.
+    let setting = Setting::new(16.0);
+    let (expected, found) = (setting.kills(&length), simulated(&setting, &length, 0..8_000, 2).expect("it can be run"));
+    assert!((found.share - expected).abs() <= found.within && found.within < expected / 2.0, "{found:?}, {expected}");
+}
 
 #[test]
 #[ignore = "slow"]
