@@ -413,6 +413,22 @@ fn longer_outages_never_get_a_shorter_io_timeout() {
     }
 }
 
+#[test]
+#[ignore = "slow"]
+fn an_io_timeout_that_is_unsafe_for_a_join_must_be_lowered() {
+    let options = "--product ovirt --release 5.1.1 --length 30s --storage iscsi --io-timeout 30";
+    check(&advice(&folder("stated-lowered"), options), &["zz-io_timeout.conf (required)"], &[]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_required_settings_are_enough_if_either_of_two_would_do() {
+    let folder = folder("stated-either");
+    let text = advice(&folder, "--product ovirt --storage nfs --outages 0.25 --length 10s..100s --scenario o.toml");
+    assert!(is_red(&folder.join("o.toml"), "timeo=100,retrans=3", 24));
+    check(&text, &["Set io_timeout to 17", "in the same place (required)", "up to 68 s to reconnect"], &[]);
+}
+
 /// Returns the untested advice for three hosts.
 fn trial(product: Product, storage: Transport, profile: ProfileName, seconds: f64) -> Trial {
     let statement = Statement::new(Site::new(product, storage, 3, profile), None);

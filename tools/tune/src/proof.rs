@@ -90,24 +90,34 @@ impl Proof {
     }
 }
 
-/// Returns the settings whose old value alone makes a run of the gate's scenario fail, as `gate --set` runs it. Also
-/// returns a `no_path_retry` that ends within the outage or that can reset hosts, because so few runs could miss the
-/// failed write or the reset.
+/// Returns the settings whose old value makes a run of the gate's scenario fail, alone or with the other old values that
+/// may stay. Also returns those whose old value does harm by the formulas, because these few runs could miss it: a
+/// failed write, a reset, or a host that takes a live owner's lease just after its join.
 fn necessary(trial: &Trial, scenario: &Scenario, jobs: usize) -> Vec<Knob> {
     let advised = trial.choices_of(trial.advised);
     let ends_early = trial.today.1.seconds() < trial.seen().min(trial.advised.1.seconds());
     let can_reset = matches!(trial.today.1, Wait::Multipath(retries) if !retries.fits(&trial.advised.0, trial.queue()));
-    let mut necessary = Vec::new();
-    for (knob, old) in trial.choices_of(trial.today).into_iter().filter(|old| !advised.contains(old)) {
-        if knob == Knob::Retries && (ends_early || can_reset) {
-            necessary.push(knob);
-            continue;
-        }
+    let admits_newcomer =
+        trial.is_exposed_to_newcomers() && trial.today.0.io_timeout > trial.advised.0.longest_for_newcomers();
+    let passes = |old: &str| {
         let profile = scenario.sanlock_profile();
         let without = old.parse::<Settings>().and_then(|old| Experiment::with(scenario, profile, &old));
         // No simulated host can have some old values, such as an io_timeout of 1.
-        if !without.is_ok_and(|without| without.judge(0..OUTAGES, Runner::new(jobs)).failure.is_none()) {
+        without.is_ok_and(|without| without.judge(0..OUTAGES, Runner::new(jobs)).failure.is_none())
+    };
+    let (mut necessary, mut dispensable) = (Vec::new(), Vec::new());
+    for (knob, old) in trial.choices_of(trial.today).into_iter().filter(|old| !advised.contains(old)) {
+        let is_harmful = match knob {
+            Knob::Retries => ends_early || can_reset,
+            Knob::IoTimeout => admits_newcomer,
+            Knob::Soft | Knob::Timeo | Knob::Retrans => false,
+        };
+        let passes_with_others = || dispensable.is_empty() || passes(&format!("{},{old}", dispensable.join(",")));
+        if is_harmful || !passes(&old) || !passes_with_others() {
             necessary.push(knob);
+        } else if knob != Knob::Soft {
+            // A `hard` mount would hide the effect of its other options.
+            dispensable.push(old);
         }
     }
     necessary
