@@ -20,6 +20,8 @@ pub(super) struct FileSweep<'a> {
     pub(super) work: Work<'a>,
     /// The comparison without columns.
     frame: Comparison,
+    /// The file under the profile of the runs. What has no effect there says nothing against a choice.
+    unchanged: Experiment<'a>,
     /// For each choice: the settings that follow it, and the gate's experiment.
     waits: Vec<Option<Settings>>,
     experiments: Vec<Experiment<'a>>,
@@ -71,6 +73,7 @@ impl<'a> FileSweep<'a> {
         Ok(FileSweep {
             frame: work.empty_comparison(),
             work,
+            unchanged: Experiment::with(scenario, profile, &Settings::default()).map_err(Misuse::new)?,
             waits,
             experiments,
             samples: Vec::new(),
@@ -100,7 +103,8 @@ impl<'a> FileSweep<'a> {
             return Err(Stop::Asserted { seed: seeds.start + place as u64 });
         }
 
-        let column = self.work.with_timeouts(Column::new(settings.to_string(), &sample, variant, scenario), variant);
+        let column = Column::new(settings.to_string(), &sample, variant, self.unchanged.scenario());
+        let column = self.work.with_timeouts(column, variant);
         let runs = PointRuns::new(variant, profile, &sample, gate.as_ref());
         let mut point = Point::new(runs, &column);
         let failure = gate.as_ref().and_then(|gate| gate.failure.as_ref());

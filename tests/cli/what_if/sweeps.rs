@@ -117,6 +117,16 @@ fn a_late_write_and_old_memory_are_split_brains() {
 }
 
 #[test]
+fn a_key_for_another_profile_leaves_no_value_untested() {
+    let folder = folder("sweep-other-profile");
+    let text = "cluster.hosts = 2\nvm = [{ lease = 'R1', on = 'B' }]\nrun.duration = '300s'\n\
+        behaviours.without = ['own_vote']\nexpect = { sanlock_3_8_5 = 'holds', hardened = 'holds' }\n\
+        [[event]]\nat = '100s'\ndo = 'cut'\nlasts = '5s'\n";
+    std::fs::write(folder.join("my.toml"), text).unwrap();
+    assert_eq!(standings(&points(&folder, "io_timeout=10,12 --seeds 2")), ["good"; 2]);
+}
+
+#[test]
 fn a_value_whose_runs_lack_one_of_the_faults_is_not_tested() {
     let folder = folder("sweep-lacking");
     let common = "cluster.hosts = 2\nvm = [{ lease = 'R1', on = 'B' }]\nrun.duration = '300s'\ndisk.sector = 4096\n\
