@@ -19,7 +19,7 @@ use crate::wait::Wait;
 use crate::words::price;
 use inputs::boot::USUAL_WATCHDOG;
 use limits::Limit;
-pub use rollout::{Disruption, Order, Rollout};
+pub use rollout::{Order, Rollout};
 use scenarios::{Product, ProfileName, Transport};
 use serde_json::{Value, json};
 use settings::Entry;

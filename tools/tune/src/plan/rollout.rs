@@ -23,7 +23,7 @@ const AT_ONCE: &str = "That counts at once. Open the dialog again to check it.";
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-pub enum Disruption {
+enum Disruption {
     /// All keeps running.
     None,
     /// Each VM restarts, but not all at once.
