@@ -424,9 +424,22 @@ fn an_io_timeout_that_is_unsafe_for_a_join_must_be_lowered() {
 #[ignore = "slow"]
 fn the_required_settings_are_enough_if_either_of_two_would_do() {
     let folder = folder("stated-either");
-    let text = advice(&folder, "--product ovirt --storage nfs --outages 0.25 --length 10s..100s --scenario o.toml");
+    let text = advice(&folder, "--product ovirt --storage nfs --io-timeout 20 --length 40s --scenario o.toml");
     assert!(is_red(&folder.join("o.toml"), "timeo=100,retrans=3", 24));
-    check(&text, &["Set io_timeout to 17", "in the same place (required)", "up to 68 s to reconnect"], &[]);
+    check(&text, &["Parameters (recommended)", "in the same place (required)"], &[]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_mount_must_outlast_the_outages_of_a_range_that_the_leases_can_survive() {
+    let folder = folder("stated-range");
+    for (length, has) in [
+        ("10s..60s", ["Keep io_timeout at 10", "in the same place (required)", "up to 68 s to reconnect"]),
+        ("10s..100s", ["Set io_timeout to 17", "in the same place (required)", "Parameters (required)"]),
+    ] {
+        let text = advice(&folder, &format!("--product ovirt --storage nfs --outages 0.25 --length {length}"));
+        check(&text, &has, &["Nothing needs to change"]);
+    }
 }
 
 /// Returns the untested advice for three hosts.

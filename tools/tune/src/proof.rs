@@ -95,7 +95,6 @@ impl Proof {
 /// failed write, a reset, or a host that takes a live owner's lease just after its join.
 fn necessary(trial: &Trial, scenario: &Scenario, jobs: usize) -> Vec<Knob> {
     let advised = trial.choices_of(trial.advised);
-    let ends_early = trial.today.1.seconds() < trial.seen().min(trial.advised.1.seconds());
     let can_reset = matches!(trial.today.1, Wait::Multipath(retries) if !retries.fits(&trial.advised.0, trial.queue()));
     let admits_newcomer =
         trial.is_exposed_to_newcomers() && trial.today.0.io_timeout > trial.advised.0.longest_for_newcomers();
@@ -108,12 +107,12 @@ fn necessary(trial: &Trial, scenario: &Scenario, jobs: usize) -> Vec<Knob> {
     let (mut necessary, mut dispensable) = (Vec::new(), Vec::new());
     for (knob, old) in trial.choices_of(trial.today).into_iter().filter(|old| !advised.contains(old)) {
         let is_harmful = match knob {
-            Knob::Retries => ends_early || can_reset,
+            Knob::Retries => can_reset,
             Knob::IoTimeout => admits_newcomer,
             Knob::Soft | Knob::Timeo | Knob::Retrans => false,
         };
         let passes_with_others = || dispensable.is_empty() || passes(&format!("{},{old}", dispensable.join(",")));
-        if is_harmful || !passes(&old) || !passes_with_others() {
+        if is_harmful || trial.ends_early_without(knob) || !passes(&old) || !passes_with_others() {
             necessary.push(knob);
         } else if knob != Knob::Soft {
             // A `hard` mount would hide the effect of its other options.
