@@ -431,15 +431,27 @@ fn the_required_settings_are_enough_if_either_of_two_would_do() {
 
 #[test]
 #[ignore = "slow"]
-fn a_mount_must_outlast_the_outages_of_a_range_that_the_leases_can_survive() {
+fn a_mount_must_outlast_each_outage_that_the_leases_survive() {
     let folder = folder("stated-range");
     for (length, has) in [
         ("10s..60s", ["Keep io_timeout at 10", "in the same place (required)", "up to 68 s to reconnect"]),
+        ("exponential:45s", ["Keep io_timeout at 10", "in the same place (required)", "Parameters (recommended)"]),
         ("10s..100s", ["Set io_timeout to 17", "in the same place (required)", "Parameters (required)"]),
     ] {
         let text = advice(&folder, &format!("--product ovirt --storage nfs --outages 0.25 --length {length}"));
         check(&text, &has, &["Nothing needs to change"]);
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_wait_is_required_only_if_it_does_not_fit() {
+    let folder = folder("stated-fits");
+    // With today's timeo, the advised retrans would outlast the watchdog.
+    let text = advice(&folder, "--product ovirt --storage nfs --io-timeout 7 --length 20s");
+    check(&text, &["Parameters (required)"], &[]);
+    let text = advice(&folder, "--product ovirt --storage iscsi --outages 0.05 --length 10s..100s --no-path-retry 12");
+    check(&text, &["your no_path_retry 12 fits"], &["(required)"]);
 }
 
 /// Returns the untested advice for three hosts.

@@ -13,7 +13,7 @@ use crate::length::Length;
 use crate::plan::Plan;
 use crate::statement::Statement;
 use crate::wait::fitting_mount;
-use crate::words::reason;
+use crate::words::{longest_known_length, reason};
 use scenarios::delays::PathTimers;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -93,6 +93,11 @@ impl Outages {
             Outages::Assumed { length, .. } => length.longest(),
             Outages::Seen { .. } | Outages::Unknown => None,
         }
+    }
+
+    /// Returns that length, or else the longest one in the logs.
+    pub(crate) fn longest_known(&self) -> Option<f64> {
+        self.stated_length().or(self.logged().iter().map(longest_known_length).reduce(f64::max))
     }
 
     /// Returns the outages as hosts see them, which need time to reconnect when their storage is back. Logs already

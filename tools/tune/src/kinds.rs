@@ -6,7 +6,6 @@
 
 use crate::answer::Outages;
 use crate::formulas::Setting;
-use crate::words::longest_known_length;
 use lease_core::format::LeaseFormat;
 use model::harm::RunHarm;
 use model::{Event, Instant, Sink};
@@ -71,7 +70,7 @@ pub fn cautions(formats: &[LeaseFormat]) -> Vec<String> {
 /// Returns the length of the outage to run, in seconds: the longest that is logged or assumed. If there is no longest,
 /// returns one that outlasts both the leases and the watchdog.
 pub fn outage_seconds(outages: &Outages, setting: &Setting) -> f64 {
-    let known = outages.stated_length().or(outages.logged().iter().map(longest_known_length).reduce(f64::max));
+    let known = outages.longest_known();
     known.unwrap_or(setting.lost_after() + setting.watchdog + 60.0).ceil().clamp(1.0, OUTAGE_MAX)
 }
 

@@ -3,7 +3,7 @@
 //! The amount of work depends only on the trial, so each computer gives the same answer.
 
 use crate::scenario::Trial;
-use crate::wait::{Knob, Wait};
+use crate::wait::Knob;
 use scenarios::{Experiment, Judgement, Runner, Scenario, Settings};
 use serde::Serialize;
 
@@ -95,7 +95,6 @@ impl Proof {
 /// failed write, a reset, or a host that takes a live owner's lease just after its join.
 fn necessary(trial: &Trial, scenario: &Scenario, jobs: usize) -> Vec<Knob> {
     let advised = trial.choices_of(trial.advised);
-    let can_reset = matches!(trial.today.1, Wait::Multipath(retries) if !retries.fits(&trial.advised.0, trial.queue()));
     let admits_newcomer =
         trial.is_exposed_to_newcomers() && trial.today.0.io_timeout > trial.advised.0.longest_for_newcomers();
     let passes = |old: &str| {
@@ -106,13 +105,9 @@ fn necessary(trial: &Trial, scenario: &Scenario, jobs: usize) -> Vec<Knob> {
     };
     let (mut necessary, mut dispensable) = (Vec::new(), Vec::new());
     for (knob, old) in trial.choices_of(trial.today).into_iter().filter(|old| !advised.contains(old)) {
-        let is_harmful = match knob {
-            Knob::Retries => can_reset,
-            Knob::IoTimeout => admits_newcomer,
-            Knob::Soft | Knob::Timeo | Knob::Retrans => false,
-        };
+        let is_harmful = if knob == Knob::IoTimeout { admits_newcomer } else { trial.is_wait_harmful_without(knob) };
         let passes_with_others = || dispensable.is_empty() || passes(&format!("{},{old}", dispensable.join(",")));
-        if is_harmful || trial.ends_early_without(knob) || !passes(&old) || !passes_with_others() {
+        if is_harmful || !passes(&old) || !passes_with_others() {
             necessary.push(knob);
         } else if knob != Knob::Soft {
             // A `hard` mount would hide the effect of its other options.

@@ -34,8 +34,8 @@ pub struct Trial {
     pub today: (Setting, Wait),
     /// The recommended ones.
     pub advised: (Setting, Wait),
-    /// The longest stated outage as hosts see it, in seconds. It is longer than the trial's if a loss is accepted.
-    stated: Option<f64>,
+    /// The longest outage that hosts may see, in seconds. It is longer than the trial's if a loss is accepted.
+    longest: f64,
     pub(crate) hosts: usize,
     /// See [`Answer::watchdog_to_set`].
     pub(crate) watchdog_to_set: Option<u32>,
@@ -70,7 +70,7 @@ impl Trial {
                 statement
                     .map_or(Wait::of_multipath(&advised, answer.is_for_lvm), |stated| stated.fitting_wait(&advised)),
             ),
-            stated: outages.stated_length(),
+            longest: outages.longest_known().unwrap_or(f64::INFINITY),
             hosts: statement.map_or(USUAL_HOSTS, |stated| stated.site.hosts),
             watchdog_to_set: answer.watchdog_to_set,
             statement,
@@ -99,16 +99,22 @@ impl Trial {
         self.seconds + self.statement.map_or(0.0, |stated| stated.reconnect_seconds(self.seconds))
     }
 
-    /// Whether the advised wait, with today's value of this setting, fails I/O in an outage that the leases can survive.
-    pub(crate) fn ends_early_without(&self, knob: Knob) -> bool {
+    /// Whether the advised wait, with today's value of this setting, can reset a host, or fails I/O in an outage that
+    /// the leases survive.
+    pub(crate) fn is_wait_harmful_without(&self, knob: Knob) -> bool {
         let wait = match (knob, self.today.1, self.advised.1) {
             (Knob::Retries, today, _) => today,
             (Knob::Timeo, Wait::Nfs(old), Wait::Nfs(new)) => Wait::Nfs(Mount::soft(old.timeo, new.retrans)),
             (Knob::Retrans, Wait::Nfs(old), Wait::Nfs(new)) => Wait::Nfs(Mount::soft(new.timeo, old.retrans)),
             _ => return false,
         };
-        let survivable = self.stated.unwrap_or(0.0).min(self.advised.0.lost_after());
-        wait.seconds() < survivable.max(self.seen()).min(self.advised.1.seconds())
+        let (timeouts, advised) = self.advised;
+        let can_reset = match wait {
+            Wait::Multipath(retries) => !retries.fits(&timeouts, self.queue()),
+            Wait::Nfs(_) => wait.longest_seconds() > timeouts.longest_queue(),
+        };
+        let survived = self.longest.min(timeouts.survives()).max(self.seen());
+        can_reset || wait.seconds() < survived.min(advised.seconds())
     }
 
     /// Returns for how many minutes oVirt's manager must bear a host that cannot read its storage. `None`: its default
